@@ -39,6 +39,13 @@ func (m *runbookMember) awaitHealth() {
 	}
 }
 
+func (m *runbookMember) requireRefusal(reason string) {
+	m.Helper()
+	if m.process.outcome(m.client, nil) == starts || !strings.Contains(m.process.output(), reason) {
+		m.Fatalf("%s should refuse to start with %q:\n%s", m.name, reason, tail(m.process.output()))
+	}
+}
+
 func (m *runbookMember) awaitWarning(text string) {
 	m.Helper()
 	warning := regexp.MustCompile(`"level":"warn".*` + regexp.QuoteMeta(text))
@@ -94,7 +101,7 @@ func runbookRecover(t *testing.T, keys string) (*runbookMember, *runbookMember) 
 	a.requireState(1)
 
 	id := strings.Fields(a.ctl("member", "add", added.name, "--learner", "--peer-urls", added.peerURL))[1]
-	added.configure(a.entry()+","+added.entry(), "initial-cluster-state: existing\n")
+	added.configure(a.entry()+","+added.entry(), "initial-cluster-state: existing\n"+keys)
 	added.run()
 	a.ctl("member", "promote", id)
 	added.awaitHealth()
@@ -121,7 +128,8 @@ func TestLongRecoveryKeysInASharedFile(t *testing.T) {
 			}
 			a.process.end(syscall.SIGKILL)
 			added.process.end(syscall.SIGKILL)
-			restart(keys)
+			// The template has lost its token.
+			restart("force-new-cluster: true\n")
 			added.awaitWarning("ignored force-new-cluster, because ")
 			a.run()
 			added.awaitHealth()
@@ -133,6 +141,9 @@ func TestLongRecoveryKeysInASharedFile(t *testing.T) {
 			restart("force-new-cluster: true\nforce-new-cluster-token: second\n")
 			added.awaitHealth()
 			added.requireState(1)
+			a.configure(a.entry(), "force-new-cluster: true\nforce-new-cluster-token: second\n")
+			a.run()
+			a.requireRefusal("has continued without this one")
 			added.ctl("member", "add", "third", "--learner", "--peer-urls", added.url("http"))
 			before := added.ctl("member", "list", "-w", "fields")
 			added.process.end(syscall.SIGKILL)
@@ -144,6 +155,38 @@ func TestLongRecoveryKeysInASharedFile(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestLongRecoveryKeysAfterARestore(t *testing.T) {
+	keys := runbookKeys(t)
+	a, added := runbookRecover(t, keys)
+	kvorum := func(args ...string) {
+		if output, ok := a.command(a.program, args...); !ok {
+			t.Fatalf("kvorum %v:\n%s", args, output)
+		}
+	}
+	a.ctl("snapshot", "save", "snapshot.db")
+	kvorum("backup", "--endpoints", a.client, "--destination", a.path("backups"))
+	replace := func(m *runbookMember, command ...string) {
+		m.process.end(syscall.SIGKILL)
+		must(t, os.RemoveAll(m.path(m.name+".data")))
+		m.configure(a.entry()+","+added.entry(), keys)
+		kvorum(append(command, "--config-file", m.name+".yaml")...)
+	}
+	for _, m := range []*runbookMember{a, added} {
+		replace(m, "restore", "--destination", a.path("backups"), "--latest")
+	}
+	a.run()
+	added.run()
+	a.awaitHealth()
+	added.awaitHealth()
+	a.requireState(2)
+
+	// A snapshot does not know which settings were used.
+	added.process.end(syscall.SIGKILL)
+	replace(a, "import", "snapshot.db")
+	a.run()
+	a.requireRefusal("was just restored or imported")
 }
 
 func TestLongRecoveryKeysInAHealthyCluster(t *testing.T) {
@@ -161,9 +204,7 @@ func TestLongRecoveryKeysInAHealthyCluster(t *testing.T) {
 	for _, keys := range []string{runbookKeys(t), "force-new-cluster: true\n"} {
 		b.configure(members, keys)
 		b.run()
-		if b.process.outcome(b.client, nil) == starts || !strings.Contains(b.process.output(), "has not lost its quorum") {
-			t.Fatalf("a member of a healthy cluster should refuse %q:\n%s", keys, tail(b.process.output()))
-		}
+		b.requireRefusal("has not lost its quorum")
 	}
 	must(t, os.CopyFS(tr.path("copied.data"), os.DirFS(tr.path("b.data"))))
 	b.configure(members, "")

@@ -8,16 +8,15 @@ import io.kvorum.protocol.internal.StoredMember;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryType;
 import io.kvorum.raft.log.SegmentedLog;
-import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.Member;
 import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.cluster.PeerDirectory;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.logging.Log;
 import java.io.IOException;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -25,8 +24,9 @@ import java.util.stream.Stream;
  * easily left behind, or copied to other members, where the setting would split the cluster.
  *
  * <ol>
- *   <li>Each such setting, with its token or without one, drops members only once. The checkpoint
- *       records its use, and every later member begins with that checkpoint.
+ *   <li>Each token drops members only once, and only the first recovery needs none. The checkpoint
+ *       records each use, and every later member and restore begins with that checkpoint.
+ *   <li>A member that joins without data ignores the setting.
  *   <li>Its first use is refused while enough members respond to form a quorum with this one.
  *   <li>On the command line, only a token that this member has just used is ignored.
  * </ol>
@@ -49,19 +49,25 @@ record ForceGuard(ServerConfig.Cluster options, long memberId, MachineState stat
     return new ForceGuard(options, memberId, MachineState.parseFrom(checkpoint.machineState()));
   }
 
+  /** Whether a member without data has the setting only because its file is shared. */
+  static boolean isJoining(ServerConfig.Cluster options) {
+    return options.forceNew() && options.forceNewOnce() && options.existing();
+  }
+
   /** Whether the setting is present, and has not been used. */
   boolean isFirstUse() {
     if (!options.forceNew()) {
       return false;
     }
     if (!options.forceNewOnce()) {
-      return !hasIdFrom(memberId);
+      return !idFrom(memberId, state.getClusterId());
     }
     // Release 0.4.0 records no settings, but the cluster id shows the last token.
     Stream<Long> members = state.getMembersList().stream().map(StoredMember::getId);
-    return !state.getUsedForceSettingsList().contains(setting())
+    List<Long> used = state.getUsedForceSettingsList();
+    return (options.forceNewToken().isEmpty() ? used.isEmpty() : !used.contains(setting()))
         && Stream.concat(members, state.getRemovedMembersList().stream())
-            .noneMatch(this::hasIdFrom);
+            .noneMatch(member -> idFrom(member, state.getClusterId()));
   }
 
   /**
@@ -69,6 +75,10 @@ record ForceGuard(ServerConfig.Cluster options, long memberId, MachineState stat
    * alone, which completes a start that crashed.
    */
   boolean isDue(long checkpointIndex, SegmentedLog log) throws IOException {
+    if (isJoining(options) && checkpointIndex == 0 && log.lastIndex() == 0) {
+      LOG.warn("ignored force-new-cluster, because this member is joining a cluster; remove it");
+      return false;
+    }
     if (!options.forceNew() || isFirstUse()) {
       return options.forceNew();
     }
@@ -99,28 +109,46 @@ record ForceGuard(ServerConfig.Cluster options, long memberId, MachineState stat
   }
 
   /**
-   * Refuses to split a cluster that can still elect a leader. A copy of a member's directory with
-   * other peer URLs is not a part of that cluster.
+   * Refuses to split a cluster that can still elect a leader, or that another member has recovered.
+   * A copy of a member's directory with other peer URLs is not a part of that cluster.
    */
-  void requireLostQuorum(Genesis genesis, List<String> peerUrls, PeerDirectory peers)
+  void requireLostQuorum(long clusterId, List<String> peerUrls, PeerDirectory peers)
       throws StartException {
-    if (!options.forceNewOnce()) {
+    if (!options.forceNewOnce() || peers.ask(peerUrls, ASK_MILLIS).isEmpty()) {
       return;
     }
-    List<Member> members =
-        ask(genesis, peerUrls, peers).stream()
-            .flatMap(response -> response.getMembersList().stream())
-            .map(Member::of)
-            .toList();
-    Set<String> own = Set.copyOf(options.advertisePeerUrls());
-    if (members.stream()
-        .noneMatch(m -> m.id() == memberId && m.peerUrls().stream().anyMatch(own::contains))) {
-      return;
+    for (String url : peerUrls) {
+      for (MembersResponse response : peers.ask(List.of(url), ASK_MILLIS).stream().toList()) {
+        List<Member> members = response.getMembersList().stream().map(Member::of).toList();
+        Optional<Member> self = members.stream().filter(m -> m.id() == memberId).findAny();
+        boolean same = response.getClusterId() == clusterId;
+        if (self.isEmpty()
+            && (same || members.stream().anyMatch(m -> idFrom(m.id(), response.getClusterId())))) {
+          throw new StartException(
+              "failed to start",
+              "force-new-cluster would found a second cluster, because the member at "
+                  + url
+                  + " has continued without this one. Move this data directory aside, and add this"
+                  + " member to that cluster again (docs/troubleshooting.md)");
+        }
+        if (same && !Collections.disjoint(self.get().peerUrls(), options.advertisePeerUrls())) {
+          requireMinority(clusterId, members, peers);
+          return;
+        }
+      }
     }
+  }
+
+  private void requireMinority(long clusterId, List<Member> members, PeerDirectory peers)
+      throws StartException {
     List<Member> voters = members.stream().filter(member -> !member.learner()).toList();
     List<String> running =
         voters.stream()
-            .filter(m -> m.id() != memberId && ask(genesis, m.peerUrls(), peers).isPresent())
+            .filter(member -> member.id() != memberId)
+            .filter(
+                member ->
+                    peers.ask(member.peerUrls(), ASK_MILLIS).stream()
+                        .anyMatch(response -> response.getClusterId() == clusterId))
             .map(member -> member.peerUrls().getFirst())
             .toList();
     long self = voters.stream().filter(member -> member.id() == memberId).count();
@@ -135,14 +163,10 @@ record ForceGuard(ServerConfig.Cluster options, long memberId, MachineState stat
     }
   }
 
-  private static Optional<MembersResponse> ask(
-      Genesis genesis, List<String> urls, PeerDirectory peers) {
-    return peers.ask(urls, ASK_MILLIS).filter(r -> r.getClusterId() == genesis.clusterId());
-  }
-
-  private boolean hasIdFrom(long member) {
+  /** Whether this cluster id comes from the token, used on this member. */
+  private boolean idFrom(long member, long clusterId) {
     String token = options.forceNewToken();
-    return !token.isEmpty() && state.getClusterId() == MemberIds.forcedCluster(member, token);
+    return !token.isEmpty() && clusterId == MemberIds.forcedCluster(member, token);
   }
 
   private long setting() {

@@ -45,9 +45,18 @@ final class ForcedCluster {
       return genesis;
     }
     if (genesis.contacts().size() > 1 && firstStart.isBlank()) {
+      if (ForceGuard.isJoining(config.cluster())) {
+        return genesis;
+      }
       throw withoutData(config.dataDir());
     }
-    guard.requireLostQuorum(genesis, StoreOpener.peerUrls(config, directory, genesis), new GrpcPeerDirectory(network.channels()));
+    if (genesis.contacts().size() > 1 && config.cluster().forceNewOnce() && directory.isFreshlyRestored()) {
+      throw new StartException(
+          "failed to start",
+          "force-new-cluster would split the cluster that " + config.dataDir() + " was just restored or imported for. Remove the setting from the configuration file"
+              + " or the environment, or restore the data with an initial-cluster of this member alone");
+    }
+    guard.requireLostQuorum(genesis.clusterId(), StoreOpener.peerUrls(config, directory, genesis), new GrpcPeerDirectory(network.channels()));
     String token = config.cluster().forceNewToken();
     return token.isEmpty() ? genesis : newIdentity(genesis, token, directory);
   }

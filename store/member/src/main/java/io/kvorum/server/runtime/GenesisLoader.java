@@ -60,7 +60,9 @@ final class GenesisLoader {
     String dataDir = config.dataDir().toString();
     LOG.info("Initialize and start etcd server", "data-dir", dataDir, "dir-type", "empty");
     Genesis genesis = bootstrapWithoutEtcd(InitialMembers.flags(config));
-    if (genesis.contacts().size() > 1 && config.cluster().forceNew()) {
+    if (genesis.contacts().size() > 1
+        && config.cluster().forceNew()
+        && !ForceGuard.isJoining(config.cluster())) {
       throw ForcedCluster.withoutData(config.dataDir());
     }
     return store(genesis);

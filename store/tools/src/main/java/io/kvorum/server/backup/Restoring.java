@@ -299,7 +299,7 @@ public final class Restoring {
   private static MachineState newIdentity(MachineState old, Genesis genesis) {
     MachineState.Builder state = MachineState.newBuilder();
     new Members(genesis).save(state);
-    state.setAuth(old.getAuth()).addAllLeases(old.getLeasesList());
+    state.setAuth(old.getAuth()).addAllLeases(old.getLeasesList()).addAllUsedForceSettings(old.getUsedForceSettingsList());
     if (old.getQuotasCount() > 0) {
       state.addAllQuotas(old.getQuotasList()).setFeatureLevel(FeatureLevel.STANDBY_AND_QUOTAS);
     }

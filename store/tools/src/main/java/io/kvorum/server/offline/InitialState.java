@@ -27,11 +27,12 @@ final class InitialState {
   static long digest(Path store, int contentHash) throws IOException {
     try (RevisionLog log = SegmentedRevisionLog.open(store, MvccOptions.DEFAULT)) {
       RevisionLog.Manifest manifest = log.manifest();
-      // The cluster id covers the members.
+      // The cluster id covers the members. A restore by an older release drops the used settings.
       MachineState state =
           MachineState.parseFrom(manifest.machineState()).toBuilder()
               .clearMembers()
               .clearFounders()
+              .clearUsedForceSettings()
               .build();
       MessageDigest digest = MessageDigest.getInstance("SHA-256");
       digest.update(
