@@ -242,7 +242,7 @@ func skipsWithoutRoot() string {
 	if os.Geteuid() == 0 {
 		return ""
 	}
-	return `\.(FullDiskTest|BackupByHandTest|SavedStateTest)$`
+	return `\.(FullDiskTest|FullDestinationTest|BackupByHandTest|SavedStateTest)$`
 }
 
 func javaIntegration(name, options string) step {

@@ -1,6 +1,7 @@
 package io.kvorum.server.backup;
 
 import com.google.gson.JsonObject;
+import io.kvorum.client.retention.RetentionPolicy;
 import io.kvorum.mvcc.FailPoint;
 import io.kvorum.protocol.v1.DescribeResponse;
 import io.kvorum.server.backup.BackupMetricsFile.Gauge;
@@ -203,6 +204,22 @@ public final class BackupRunCommand extends ClusterBackupCommand {
         return;
       }
       boolean enough = pruned.collected().waitingBytes() > 0;
+      PrunePlan least =
+          new PrunePlan(new RetentionPolicy(1, Optional.empty()), plan.periodStart(), false);
+      if (!enough
+          && new Pruning(repository, least, Instant.now())
+                  .run(scope, Duration.ZERO, true)
+                  .collected()
+                  .objects()
+              == 0) {
+        throw new BackupException(
+            Reason.DESTINATION_UNAVAILABLE,
+            full.getMessage()
+                + ". Pruning cannot help, because this cluster has no older chain here. Enlarge the"
+                + " disk, or see which other backups it holds with: "
+                + repository.command("list"),
+            full);
+      }
       String rules = enough ? retention.flags() + " --full-every=" + fullEvery : " --keep-last=1";
       List<HistoryBackups> all = HistoryBackups.group(repository.backups().backups());
       List<HistoryBackups> own = scope.choose(all);

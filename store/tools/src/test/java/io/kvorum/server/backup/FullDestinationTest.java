@@ -129,6 +129,16 @@ class FullDestinationTest {
   }
 
   @Test
+  void noCommandIsPrintedIfPruningCannotHelp() throws Exception {
+    world.run(0, "backup", "prune", "--keep-last=1", "--grace=0");
+    waitTwoDays();
+    assertThat(run(1, "--keep-last=9").get("message").getAsString())
+        .contains("Pruning cannot help")
+        .doesNotContain("--grace=0");
+    assertRestorable(1);
+  }
+
+  @Test
   void aFailedRunGivesBackTheSpaceOfItsUpload() throws Exception {
     member.close();
     member = new LoneMember(temp.resolve("data"));
