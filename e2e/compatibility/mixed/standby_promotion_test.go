@@ -163,7 +163,13 @@ func TestStandbyThatGotItsSourceWithoutARestartSkipsRevisionsToo(t *testing.T) {
 
 func TestStandbyPromotedByForceIssuesLargerFencingTokensAndWarns(t *testing.T) {
 	p := newStandbyPair(t, etcd())
-	watch := p.reader.Watch(t.Context(), "job", clientv3.WithPrefix(), clientv3.WithRev(3))
+	// A new standby measures its lag a moment after its first copy, and the next entry stores the result.
+	eventually(t, p.standby, "a measurement of the lag", func() bool {
+		status, _ := command(t, p.standby, "standby", "-w", "json")
+		return regexp.MustCompile(`caught_?[uU]p\w+": ?"?[1-9]`).MatchString(status)
+	})
+	put(t, p.writer, "key", "value")
+	watch := p.reader.Watch(t.Context(), "job", clientv3.WithPrefix(), clientv3.WithRev(4))
 	p.cut(t)
 	_, lost, err := tryLock(t, p.writer)
 	must(t, err)
@@ -179,7 +185,7 @@ func TestStandbyPromotedByForceIssuesLargerFencingTokensAndWarns(t *testing.T) {
 	if token <= lost {
 		t.Errorf("the fencing token %d follows %d", token, lost)
 	}
-	if response := <-watch; response.CompactRevision != skipped+2 {
+	if response := <-watch; response.CompactRevision != skipped+3 {
 		t.Errorf("a watcher was not told to list again: %+v", response)
 	}
 }

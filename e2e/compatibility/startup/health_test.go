@@ -108,6 +108,10 @@ func TestLongProbesOfALearnerAndWithoutAQuorum(t *testing.T) {
 	t.Run("a learner", func(t *testing.T) {
 		compareProbes(t, func(tr *trial) []probedPort {
 			_, client := join(tr, "--learner")
+			// etcd reports an older storage version until its own periodic check has run.
+			tr.await("the storage version", func() bool {
+				return strings.Contains(probe{send: httpGet("/version")}.result(client), `"storage":"3.7.0"`)
+			})
 			return []probedPort{{"client port", client, append(stateProbes(), grpcProbes()...)}}
 		})
 	})
