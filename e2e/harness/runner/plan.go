@@ -130,7 +130,7 @@ func newPlan(s settings) plan {
 			differential(s, 1), differential(s, 3),
 		}},
 		{"startup", compatibility, "configuration files, certificates, data directories and probes mean the same as to etcd", []step{
-			startup("startup", "-short -skip ^TestLong"), startup("startup-all", `-results "$WORK/results.md"`, root),
+			startup("startup", "-short -skip ^TestLong"), startup("startup-all", `-results "$WORK.md"`, root),
 		}},
 		{"etcdctl", compatibility, "every etcdctl command works, and Kvorum's own commands print the same output", []step{
 			{name: "etcdctl", run: `QUICK=` + pick(s, "1", "") + ` ./with-cluster.sh ENDPOINTS "$SERVER" 3 compatibility/clients/etcdctl.sh`, needs: builtWithEtcd,
