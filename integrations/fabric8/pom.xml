@@ -41,12 +41,12 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The generator gets the CRDs without defaults and enums. It would put each default into a new object, which would then
-             send values that the user never set. A Java enum would fail to read a value that a later release has added. -->
         <artifactId>maven-antrun-plugin</artifactId>
         <version>3.1.0</version>
         <executions>
           <execution>
+            <!-- The generator gets the CRDs without defaults and enums. It would put each default into a new object, which would then
+                 send values that the user never set. A Java enum would fail to read a value that a later release has added. -->
             <phase>initialize</phase>
             <goals>
               <goal>run</goal>
@@ -60,6 +60,19 @@
                 <replaceregexp match="^( +)(default|enum):.*\R(\1[ -] .*\R)*" replace="" flags="gm" encoding="UTF-8">
                   <fileset dir="${project.build.directory}/crds"/>
                 </replaceregexp>
+              </target>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- Every field that takes a number or a string is a quantity, and IntOrString cannot read a number of 2 GiB. -->
+            <id>quantities</id>
+            <phase>process-sources</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <replace dir="${project.build.directory}/generated-sources/crds" token="api.model.IntOrString" value="api.model.Quantity" encoding="UTF-8"/>
               </target>
             </configuration>
           </execution>

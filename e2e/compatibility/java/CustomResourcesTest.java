@@ -1,5 +1,6 @@
 package example;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -36,6 +37,8 @@ class CustomResourcesTest {
     ALL,
     /** Each object also has an unknown field, and each enum has an unknown value. */
     OF_A_LATER_RELEASE,
+    /** Each quantity is stored as a number of at least 4 GiB, and comes back as a string. */
+    WITH_NUMBERS_OF_BYTES,
     /** The objects down to the chosen depth are present, but nothing is set in them. */
     NONE
   }
@@ -102,6 +105,12 @@ class CustomResourcesTest {
 
   @ParameterizedTest
   @MethodSource("crds")
+  void aQuantityThatIsALargeNumberKeepsItsValue(File crd) throws Exception {
+    assertUpdatesChangeNothing(crd, Fields.WITH_NUMBERS_OF_BYTES, Integer.MAX_VALUE);
+  }
+
+  @ParameterizedTest
+  @MethodSource("crds")
   void anUpdateAddsNoDefaultsNullsOrEmptyLists(File crd) throws Exception {
     for (int depth = 0; depth < 10; depth++) {
       assertUpdatesChangeNothing(crd, Fields.NONE, depth);
@@ -135,7 +144,8 @@ class CustomResourcesTest {
         .put("name", "demo")
         .put("namespace", "shop")
         .put("resourceVersion", "7");
-    stored = JSON.writeValueAsBytes(resource);
+    String json = JSON.writeValueAsString(resource);
+    stored = json.replaceAll("\"(\\d{10,})\"", "$1").getBytes(UTF_8);
     written.clear();
 
     HasMetadata read =
@@ -147,7 +157,7 @@ class CustomResourcesTest {
     client.resource((HasMetadata) ((Builder<?>) ((Editable<?>) read).edit()).build()).update();
     client.resource(read).updateStatus();
 
-    JsonNode expected = JSON.readTree(stored);
+    JsonNode expected = JSON.readTree(json);
     assertEquals(List.of(expected, expected, expected), written);
     return read;
   }
@@ -162,7 +172,9 @@ class CustomResourcesTest {
       return schema.get("enum").get((int) (value % schema.get("enum").size()));
     }
     return switch (schema.path("type").asText("quantity")) {
-      case "quantity" -> JSON.valueToTree(value + "Mi");
+      case "quantity" ->
+          JSON.valueToTree(
+              fields == Fields.WITH_NUMBERS_OF_BYTES ? Long.toString(value << 32) : value + "Mi");
       case "string" -> JSON.valueToTree("text-" + value);
       case "integer" -> JSON.valueToTree(value);
       case "number" -> JSON.valueToTree(value + 0.5);

@@ -229,7 +229,7 @@ def fabric8(setup: Setup, processes: Processes) -> None:
     (project / "src/test/java/example").mkdir(parents=True)
     shutil.copy(HERE / "CustomResourcesTest.java", project / "src/test/java/example")
     setup.build(project, "test", {})
-    require_tests(project, 1 + 3 * len(list((project / "crds").iterdir())))
+    require_tests(project, 1 + 4 * len(list((project / "crds").iterdir())))
 
 
 def require_tests(project: Path, count: int) -> None:
