@@ -108,8 +108,12 @@ func (o *options) parse(arguments []string) (func(*measure.Session), error) {
 }
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	err := dispatch(ctx, os.Args[1:])
+	if err != nil && ctx.Err() != nil {
+		// The other errors only follow from the signal.
+		err = context.Cause(ctx)
+	}
 	stop()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)

@@ -47,11 +47,12 @@ var (
 	stepNames = []string{"gets", "keys", "list", "compact", "restart", "backup", "join", "delete"}
 	steps     = map[string]func(*run){"load": load, "gets": gets, "keys": keys, "list": list, "compact": compact, "restart": restart,
 		"backup": backup, "join": join, "delete": deleteMany, "replace": replace, "repair": repair}
+	coldSteps = []string{"gets", "keys", "list", "restart", "delete"}
 )
 
 // Command loads all servers, and then lets them take turns for each step.
 func Command(flags *flag.FlagSet) func(*measure.Session) {
-	chosen := measure.Choice(flags, "steps", "the steps after the load", stepNames, stepNames)
+	chosen := measure.Choice(flags, "steps", "the steps after the load, of which "+strings.Join(coldSteps, ", ")+" need root", stepNames, stepNames)
 	count := flags.Int("objects", 2_000_000, "the number of objects, of 2 KiB each")
 	memoryMiB := flags.Int("memory-mib", 0, "limits the memory of the servers and commands together, including the page cache; needs root")
 	replace := flags.Bool("replace", false, "instead of the steps, replace one of three members under 2 MiB/s of writes")
@@ -65,6 +66,10 @@ func Command(flags *flag.FlagSet) func(*measure.Session) {
 		} else if *repair {
 			names, members, s.Servers = []string{"repair"}, 3, slices.DeleteFunc(s.Servers, measure.Server.IsEtcd)
 			measure.Require(len(s.Servers) > 0, "-repair needs a build of Kvorum")
+		}
+		for _, name := range names {
+			measure.Require(os.Geteuid() == 0 || !slices.Contains(coldSteps, name),
+				"the step %s needs root, because it pages out the server's files; choose others with -steps", name)
 		}
 		checkSpace(s, objects, members)
 		group := newCgroup(s, *memoryMiB)
