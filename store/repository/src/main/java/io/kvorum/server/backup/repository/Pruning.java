@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
  *
  * <ol>
  *   <li>It refuses if a manifest is unreadable, or if the cluster's newest backup is broken.
- *   <li>It deletes one backup at a time, deltas first. An interruption leaves a shorter chain.
- *   <li>It skips a backup that another process has deleted, or has continued with a delta.
+ *   <li>It deletes one chain at a time, deltas first. An interruption leaves a shorter chain.
+ *   <li>It skips a chain that another process has deleted, or has continued with a delta.
  *   <li>It collects garbage. The grace period protects the files of a running backup.
  * </ol>
  */
@@ -72,11 +72,7 @@ public record Pruning(Repository repository, PrunePlan plan, Instant now) {
           repository.collectable(
               grace, gone.stream().map(PublishedBackup::id).collect(Collectors.toSet()));
     } else {
-      for (PublishedBackup backup : deletable) {
-        if (!waiting.contains(backup.id())) {
-          delete(backup.id(), grace);
-        }
-      }
+      deleteChains(deletable.stream().filter(each -> !waiting.contains(each.id())).toList(), grace);
       collected = repository.collect(grace);
       // Garbage collection also finishes the deletions that earlier runs had to defer.
       gone.addAll(kept);
@@ -113,12 +109,17 @@ public record Pruning(Repository repository, PrunePlan plan, Instant now) {
     }
   }
 
-  private void delete(String id, Duration grace) throws IOException {
-    try {
-      repository.delete(id, false, grace);
-    } catch (BackupException overtaken) {
-      if (overtaken.reason() != Reason.NOT_FOUND && overtaken.reason() != Reason.IN_USE) {
-        throw overtaken;
+  private void deleteChains(List<PublishedBackup> backups, Duration grace) throws IOException {
+    Set<String> ids = backups.stream().map(PublishedBackup::id).collect(Collectors.toSet());
+    for (PublishedBackup backup : backups) {
+      try {
+        if (backup.manifest().previous().filter(each -> ids.contains(each.id())).isEmpty()) {
+          repository.deleteChain(backup.id(), ids, grace);
+        }
+      } catch (BackupException overtaken) {
+        if (overtaken.reason() != Reason.NOT_FOUND && overtaken.reason() != Reason.IN_USE) {
+          throw overtaken;
+        }
       }
     }
   }

@@ -609,7 +609,13 @@ public final class Repository implements AutoCloseable {
   /** As above, before a {@link #collect} with this grace period. */
   public List<String> delete(String id, boolean cascade, Duration grace) throws IOException {
     references = null;
-    return retention().delete(id, cascade, grace);
+    return retention().delete(id, cascade, Set.of(), grace);
+  }
+
+  /** Deletes a backup with those that depend on it, unless one of them is not in {@code mayGo}. */
+  void deleteChain(String id, Set<String> mayGo, Duration grace) throws IOException {
+    references = null;
+    retention().delete(id, false, mayGo, grace);
   }
 
   /**

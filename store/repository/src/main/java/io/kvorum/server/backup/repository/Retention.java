@@ -8,16 +8,18 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.Set;
 
 /**
  * Takes backups and objects away.
  *
  * <p>Deleting one backup: 1. refuse if another one goes on from it; 2. copy its manifest to {@code deleted/}; 3. remove it from {@code backups/}; 4. look again for one that goes on from it and was
- * published meanwhile: if there is one, put the manifest back and refuse. A crash after 2 leaves the backup there and a copy that a later collection removes; deleting it again goes on.
+ * published meanwhile: if there is one, put the manifest back and refuse. The backups of one chain share steps 1 and 4, because each lists all manifests. A crash after 2 leaves the backup there and a copy that a later collection removes; deleting it again goes on.
  *
  * <p>Step 2 starts the grace period of the backup's objects. A full disk must not prevent a deletion, so a directory that cannot take the copy renews the times of these objects instead.
  * Without a grace period, step 2 is skipped, which also works in a full bucket.
@@ -25,6 +27,9 @@ import java.util.Set;
  * <p>If the storage refuses step 3, the backup and those that it depends on stay whole, and their deletion is deferred to a later collection.
  */
 final class Retention {
+  /** How many bytes of removed manifests may wait in memory for step 4. */
+  private static final int UNCHECKED_BYTES_MAX = 1 << 20;
+
   private final ObjectStore store;
   private final Manifests manifests;
   private final Damage damage;
@@ -39,29 +44,49 @@ final class Retention {
     this.deferred = new DeferredDeletions(store);
   }
 
-  List<String> delete(String id, boolean cascade, Duration grace) throws IOException {
+  /** @param mayGo the dependents that are deleted too without {@code cascade} */
+  List<String> delete(String id, boolean cascade, Set<String> mayGo, Duration grace) throws IOException {
     Listing listing = manifests.list();
     if (store.find(Manifests.object(id)).isEmpty()) {
       throw new BackupException(Reason.NOT_FOUND, store.uri(Manifests.object(id)) + ": there is no such backup");
     }
     List<String> order = new ArrayList<>(dependents(listing, id));
     List<String> waiting = deferred.among(listing.backups());
-    if (!cascade && !waiting.containsAll(order)) {
+    if (!cascade && !order.stream().allMatch(each -> mayGo.contains(each) || waiting.contains(each))) {
       throw inUse(id, order);
     }
     refuseIfUnreadableMayDepend(listing, id, cascade);
     order.add(id);
     List<String> deleted = new ArrayList<>();
+    SequencedMap<String, byte[]> unchecked = new LinkedHashMap<>();
     boolean locked = false;
     for (String each : order) {
-      locked = locked || waiting.contains(each) || !remove(each, grace);
+      locked = locked || waiting.contains(each) || !remove(each, grace, unchecked);
       if (!locked) {
         deleted.add(each);
       } else if (!waiting.contains(each)) {
         deferred.add(manifests.require(each));
       }
+      if (each.equals(id) || unchecked.values().stream().mapToLong(document -> document.length).sum() > UNCHECKED_BYTES_MAX) {
+        putBackIfContinued(unchecked);
+        unchecked.clear();
+      }
     }
     return deleted;
+  }
+
+  /** Takes the manifests in the order of their removal. */
+  private void putBackIfContinued(SequencedMap<String, byte[]> removed) throws IOException {
+    Listing listing = manifests.list();
+    Set<String> continued = new HashSet<>();
+    listing.backups().forEach(backup -> backup.manifest().previous().ifPresent(previous -> continued.add(previous.id())));
+    Optional<String> needed = removed.keySet().stream().filter(continued::contains).findFirst();
+    if (needed.isPresent()) {
+      for (Map.Entry<String, byte[]> each : removed.reversed().entrySet()) {
+        store.put(Manifests.object(each.getKey()), Content.of(each.getValue()));
+      }
+      throw inUse(needed.get(), dependents(listing, needed.get()));
+    }
   }
 
   /** Two unreadable manifests must not keep each other from being deleted, so the user can give one up with all that depends on it. */
@@ -157,8 +182,8 @@ final class Retention {
     return new BackupException(Reason.IN_USE, "backup " + id + " cannot be deleted, other backups depend on it: " + String.join(", ", dependents.reversed()) + "; delete them first, or add --cascade");
   }
 
-  /** Returns false if the manifest is locked. */
-  private boolean remove(String id, Duration grace) throws IOException {
+  /** Adds a readable manifest to {@code removed}. Returns false if the manifest is locked. */
+  private boolean remove(String id, Duration grace, Map<String, byte[]> removed) throws IOException {
     String name = Manifests.object(id);
     Optional<byte[]> document = readableDocument(id);
     boolean readable = document.isPresent();
@@ -175,11 +200,7 @@ final class Retention {
       return false;
     }
     settings.failPoint().reached(BackupFailPoints.AFTER_REMOVE);
-    List<String> dependents = dependents(manifests.list(), id);
-    if (readable && !dependents.isEmpty()) {
-      store.put(name, Content.of(document.get()));
-      throw inUse(id, dependents);
-    }
+    document.ifPresent(bytes -> removed.put(id, bytes));
     return true;
   }
 

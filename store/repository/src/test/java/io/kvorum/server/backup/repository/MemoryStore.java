@@ -14,6 +14,7 @@ import java.util.TreeMap;
 /** Objects in memory, whose ages a test's clock decides. */
 final class MemoryStore implements ObjectStore {
   final Map<String, Item> items = new TreeMap<>();
+  int listings;
   private final InstantSource clock;
   private final Runnable step;
 
@@ -61,6 +62,7 @@ final class MemoryStore implements ObjectStore {
 
   @Override
   public List<StoredObject> list(String prefix) {
+    listings++;
     step.run();
     return items.keySet().stream().filter(name -> name.startsWith(prefix)).map(name -> stored(name).orElseThrow()).toList();
   }

@@ -105,6 +105,39 @@ class PruningTest {
   }
 
   @Test
+  void aLongChainCostsAsFewListingsAsAShortOne() throws IOException {
+    List<Integer> listings = new ArrayList<>();
+    for (int deltas : List.of(1, 40)) {
+      memory.items.clear();
+      days(1, 1);
+      for (int i = 2; i <= deltas; i++) {
+        delta("d1-" + i, i == 2 ? "d1" : "d1-" + (i - 1));
+      }
+      days(2, 2);
+      memory.listings = 0;
+      assertThat(prune(keepLast(1), false).deleted()).hasSize(1 + deltas);
+      listings.add(memory.listings);
+    }
+    assertThat(listings.getLast()).isEqualTo(listings.getFirst());
+  }
+
+  @Test
+  void aChainThatIsContinuedDuringItsDeletionStaysWhole() throws IOException {
+    days(1, 1);
+    delta("late", "d1");
+    days(2, 2);
+    MemoryStore.Item late = memory.items.remove("backups/late.json");
+    step =
+        () -> {
+          if (!memory.items.containsKey("backups/d1.json")) {
+            memory.items.put("backups/late.json", late);
+          }
+        };
+    assertThat(prune(keepLast(1), false).deleted()).isEmpty();
+    assertThat(restorable()).containsExactlyInAnyOrder("f1", "d1", "late", "f2", "d2");
+  }
+
+  @Test
   void keepForKeepsTheNewestAndTheNewestVerifiedChainHoweverOldTheyAre() throws IOException {
     days(1, 5);
     open().noteVerification(open().backup("f1"), true);
