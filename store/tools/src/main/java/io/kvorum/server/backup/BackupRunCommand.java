@@ -205,7 +205,7 @@ public final class BackupRunCommand extends ClusterBackupCommand {
       }
       boolean enough = pruned.collected().waitingBytes() > 0;
       PrunePlan least =
-          new PrunePlan(new RetentionPolicy(1, Optional.empty()), plan.periodStart(), false);
+          new PrunePlan(new RetentionPolicy(1, Optional.empty()), time -> time, false);
       if (!enough
           && new Pruning(repository, least, Instant.now())
                   .run(scope, Duration.ZERO, true)

@@ -28,6 +28,7 @@ class FullDestinationTest {
   private BackupWorld world;
   private Path scratch;
   private String oldest;
+  private String fullEvery = "1ms";
 
   @BeforeEach
   void fillDestination() throws Exception {
@@ -65,7 +66,7 @@ class FullDestinationTest {
         "run",
         "--endpoints=" + member.url,
         "--scratch=" + scratch,
-        "--full-every=1ms",
+        "--full-every=" + fullEvery,
         "--verify-every=0",
         retention);
   }
@@ -136,6 +137,14 @@ class FullDestinationTest {
         .contains("Pruning cannot help")
         .doesNotContain("--grace=0");
     assertRestorable(1);
+  }
+
+  @Test
+  void thePrintedCommandAlsoDeletesOlderChainsOfTheSamePeriod() throws Exception {
+    fullEvery = "99999d";
+    paste(run(1, "--keep-last=1"));
+    assertRestorable(1);
+    run(0, "--keep-last=1");
   }
 
   @Test
