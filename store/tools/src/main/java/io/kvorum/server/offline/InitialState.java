@@ -6,11 +6,11 @@ import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.segment.SegmentedRevisionLog;
 import io.kvorum.protocol.internal.MachineState;
+import io.kvorum.server.base.Digests;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 
 /**
  * Computes {@code Genesis.initialState}, by which members that were restored differently refuse
@@ -34,14 +34,12 @@ final class InitialState {
               .clearFounders()
               .clearUsedForceSettings()
               .build();
-      MessageDigest digest = MessageDigest.getInstance("SHA-256");
+      MessageDigest digest = Digests.sha256();
       digest.update(
           (contentHash + " " + manifest.revision() + " " + manifest.compactRevision() + " ")
               .getBytes(UTF_8));
       // The highest bit keeps the result apart from the reserved values.
       return ByteBuffer.wrap(digest.digest(state.toByteArray())).getLong() | Long.MIN_VALUE;
-    } catch (NoSuchAlgorithmException impossible) {
-      throw new IllegalStateException("every JDK has SHA-256", impossible);
     }
   }
 }
