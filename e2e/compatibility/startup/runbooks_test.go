@@ -141,9 +141,11 @@ func TestLongRecoveryKeysInASharedFile(t *testing.T) {
 			restart("force-new-cluster: true\nforce-new-cluster-token: second\n")
 			added.awaitHealth()
 			added.requireState(1)
-			a.configure(a.entry(), "force-new-cluster: true\nforce-new-cluster-token: second\n")
-			a.run()
-			a.requireRefusal("has continued without this one")
+			for _, token := range []string{"second", "of-another-recovery"} {
+				a.configure(a.entry(), "force-new-cluster: true\nforce-new-cluster-token: "+token+"\n")
+				a.run()
+				a.requireRefusal("belongs to a cluster without this one")
+			}
 			added.ctl("member", "add", "third", "--learner", "--peer-urls", added.url("http"))
 			before := added.ctl("member", "list", "-w", "fields")
 			added.process.end(syscall.SIGKILL)
@@ -154,6 +156,45 @@ func TestLongRecoveryKeysInASharedFile(t *testing.T) {
 				t.Errorf("the keys of the first recovery have changed the cluster from\n%s\nto\n%s", before, after)
 			}
 		})
+	}
+}
+
+// A repeated recovery would begin a new history, and so a new chain of backups.
+func TestLongRecoveryKeysOfALoneSurvivor(t *testing.T) {
+	for name, keys := range map[string]string{"with a token": runbookKeys(t), "without a token": "force-new-cluster: true\n"} {
+		t.Run(name, func(t *testing.T) {
+			m := newRunbookMember(kvorumOnly(t), "m")
+			for _, start := range [][2]string{{"", ""}, {keys, "--type=full"}, {keys, "--type=delta"}} {
+				m.configure(m.entry(), start[0])
+				m.run()
+				m.awaitHealth()
+				m.ctl("put", "key", "value")
+				if start[1] != "" {
+					if output, ok := m.command(m.program, "backup", start[1], "--endpoints", m.client, "--destination", m.path("backups")); !ok {
+						t.Fatalf("the backup with %s has failed:\n%s", start[1], output)
+					}
+				}
+				m.process.end(syscall.SIGKILL)
+			}
+			m.awaitWarning("ignored force-new-cluster, because ")
+		})
+	}
+}
+
+func TestLongRecoveryKeysAfterEtcdutl(t *testing.T) {
+	tr := kvorumOnly(t)
+	source := newDirMember(tr, "source")
+	source.fill(peer("etcd"), syscall.SIGTERM)
+	a, b := newRunbookMember(tr, "a"), newRunbookMember(tr, "b")
+	a.configure(a.entry()+","+b.entry(), runbookKeys(t))
+	for members, reason := range map[string]string{a.entry() + "," + b.entry(): "was just restored or imported", a.entry(): "could split the cluster"} {
+		must(t, os.RemoveAll(tr.path("a.data")))
+		if output, ok := tr.command(peer("etcdutl"), "snapshot", "restore", "s.db", "--data-dir", "a.data", "--name", "a",
+			"--initial-advertise-peer-urls", a.peerURL, "--initial-cluster", members); !ok {
+			t.Fatal(output)
+		}
+		a.run()
+		a.requireRefusal(reason)
 	}
 }
 
@@ -217,6 +258,19 @@ func TestLongRecoveryKeysInAHealthyCluster(t *testing.T) {
 	copied.awaitHealth()
 	copied.requireState(1)
 	b.requireState(2)
+
+	// So may a copy whose member has been removed since.
+	id := regexp.MustCompile(`(\w+), started, b,`).FindStringSubmatch(a.ctl("member", "list"))[1]
+	b.process.end(syscall.SIGTERM)
+	copied.process.end(syscall.SIGTERM)
+	must(t, os.RemoveAll(tr.path("copied.data")))
+	must(t, os.CopyFS(tr.path("copied.data"), os.DirFS(tr.path("b.data"))))
+	b.run()
+	a.ctl("member", "remove", id)
+	copied.run()
+	copied.awaitHealth()
+	copied.requireState(1)
+	a.requireState(1)
 }
 
 func TestLongRestoreRunbooksWithAFile(t *testing.T) {

@@ -229,10 +229,9 @@ public final class Members implements MemberState {
    * has the id of the genesis then, which may be a new one. Only before consensus starts.
    *
    * @param historyId a new one, because the dropped members may have committed entries that this one lacks
-   * @param usedSettings what the checkpoints of all later members say about used settings
    * @throws IllegalStateException if this member is none of the cluster's
    */
-  public void forceSingle(long historyId, List<Long> usedSettings) {
+  public void forceSingle(long historyId) {
     ClusterView now = view;
     Member self = now.member(genesis.memberId());
     if (self == null) {
@@ -242,8 +241,12 @@ public final class Members implements MemberState {
       now = id == self.id() ? now.withMember(self.promoted()) : now.without(id);
     }
     history = new History(historyId, history.origin() == 0 ? now.clusterId() : history.origin());
-    usedForceSettings = List.copyOf(usedSettings);
     view = now.withClusterId(genesis.clusterId());
+  }
+
+  /** Sets what the checkpoints of all later members say about used settings of force-new-cluster. Only before consensus starts. */
+  public void recordForceSettings(List<Long> used) {
+    usedForceSettings = List.copyOf(used);
   }
 
   @Override

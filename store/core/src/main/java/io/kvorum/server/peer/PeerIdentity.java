@@ -45,7 +45,8 @@ public record PeerIdentity(long clusterId, long memberId, Supplier<List<String>>
         + (peerCluster == null ? "another one" : "cluster " + peerCluster)
         + ". Usually the members first started with different values of --initial-cluster or --initial-cluster-token, an added member started without"
         + " --initial-cluster-state=existing, or a data directory comes from another cluster or restore. Correct the flags of the wrong member and restart it."
-        + " If it has had a leader, it keeps its cluster id: move its data directory aside, and replace the member (docs/troubleshooting.md)";
+        + " If it has had a leader, it keeps its cluster id: move its data directory aside, and replace the member. After a recovery with"
+        + " force-new-cluster, the wrong members are those that did not take part in it, even if they are the majority (docs/troubleshooting.md)";
   }
 
   private static Metadata.Key<String> key(String name) {

@@ -150,6 +150,7 @@ final class EtcdConversion {
     Genesis genesis = new Genesis(wal.clusterId(), wal.memberId(), List.of(), contacts);
     if (wal.isFreshlyRestored()) {
       RestoredMembership.check(config, genesis);
+      ForcedCluster.refuseAfterRestore(config, genesis);
       genesis = genesis.withInitialState(Genesis.RESTORED_BY_ETCDUTL);
     }
     peers.requireStartable(

@@ -27,7 +27,8 @@ import java.util.stream.Stream;
  *   <li>Each token drops members only once, and only the first recovery needs none. The checkpoint
  *       records each use, and every later member and restore begins with that checkpoint.
  *   <li>A member that joins without data ignores the setting.
- *   <li>Its first use is refused while enough members respond to form a quorum with this one.
+ *   <li>Its first use is refused while enough members respond to form a quorum with this one, or
+ *       while one of their URLs leads to a cluster without this member.
  *   <li>On the command line, only a token that this member has just used is ignored.
  * </ol>
  */
@@ -64,15 +65,19 @@ record ForceGuard(ServerConfig.Cluster options, long memberId, MachineState stat
     }
     // Release 0.4.0 records no settings, but the cluster id shows the last token.
     Stream<Long> members = state.getMembersList().stream().map(StoredMember::getId);
-    List<Long> used = state.getUsedForceSettingsList();
-    return (options.forceNewToken().isEmpty() ? used.isEmpty() : !used.contains(setting()))
+    return !isRecorded()
         && Stream.concat(members, state.getRemovedMembersList().stream())
             .noneMatch(member -> idFrom(member, state.getClusterId()));
   }
 
+  private boolean isRecorded() {
+    List<Long> used = state.getUsedForceSettingsList();
+    return options.forceNewToken().isEmpty() ? !used.isEmpty() : used.contains(setting());
+  }
+
   /**
-   * Whether this start drops the other members. A used setting is repeated while this member is
-   * alone, which completes a start that crashed.
+   * Whether this start drops the other members. A setting that was used but not recorded is
+   * repeated while this member is alone, which completes a start that crashed.
    */
   boolean isDue(long checkpointIndex, SegmentedLog log) throws IOException {
     if (isJoining(options) && checkpointIndex == 0 && log.lastIndex() == 0) {
@@ -82,20 +87,22 @@ record ForceGuard(ServerConfig.Cluster options, long memberId, MachineState stat
     if (!options.forceNew() || isFirstUse()) {
       return options.forceNew();
     }
-    boolean grown = state.getMembersList().stream().anyMatch(member -> member.getId() != memberId);
+    boolean done =
+        (options.forceNewOnce() && isRecorded())
+            || state.getMembersList().stream().anyMatch(member -> member.getId() != memberId);
     long next = Math.max(checkpointIndex + 1, log.firstIndex());
-    while (!grown && next <= log.lastIndex()) {
+    while (!done && next <= log.lastIndex()) {
       List<Entry> entries = log.entries(next, log.lastIndex() + 1, READ_BYTES);
-      grown = entries.stream().anyMatch(entry -> entry.type() == EntryType.MEMBERSHIP);
+      done = entries.stream().anyMatch(entry -> entry.type() == EntryType.MEMBERSHIP);
       next += entries.size();
     }
-    if (grown) {
+    if (done) {
       LOG.warn(
           "ignored force-new-cluster, because this cluster has been recovered with that setting"
               + " already; remove it, or set a new force-new-cluster-token to drop the other"
               + " members again");
     }
-    return !grown;
+    return !done;
   }
 
   /** The settings that count as used after this one. */
@@ -121,22 +128,32 @@ record ForceGuard(ServerConfig.Cluster options, long memberId, MachineState stat
       for (MembersResponse response : peers.ask(List.of(url), ASK_MILLIS).stream().toList()) {
         List<Member> members = response.getMembersList().stream().map(Member::of).toList();
         Optional<Member> self = members.stream().filter(m -> m.id() == memberId).findAny();
-        boolean same = response.getClusterId() == clusterId;
         if (self.isEmpty()
-            && (same || members.stream().anyMatch(m -> idFrom(m.id(), response.getClusterId())))) {
+            && state.getMembersList().stream().map(Member::of).anyMatch(this::isCopyOf)) {
+          return;
+        }
+        if (self.isEmpty()) {
           throw new StartException(
               "failed to start",
               "force-new-cluster would found a second cluster, because the member at "
                   + url
-                  + " has continued without this one. Move this data directory aside, and add this"
-                  + " member to that cluster again (docs/troubleshooting.md)");
+                  + " belongs to a cluster without this one. This data directory may have writes"
+                  + " that the other lacks, so save them with kvorum export. Then move it aside,"
+                  + " and add this member to that cluster. To recover from this member instead,"
+                  + " stop that cluster first (docs/troubleshooting.md)");
         }
-        if (same && !Collections.disjoint(self.get().peerUrls(), options.advertisePeerUrls())) {
+        if (response.getClusterId() == clusterId && !isCopyOf(self.get())) {
           requireMinority(clusterId, members, peers);
           return;
         }
       }
     }
+  }
+
+  /** Whether this process runs on a copy of that member's directory. */
+  private boolean isCopyOf(Member member) {
+    return member.id() == memberId
+        && Collections.disjoint(member.peerUrls(), options.advertisePeerUrls());
   }
 
   private void requireMinority(long clusterId, List<Member> members, PeerDirectory peers)

@@ -23,6 +23,7 @@ import java.util.List;
  *   <li>A checkpoint makes that durable. A crash before leaves the old cluster; one after it the new.
  *   <li>The log begins anew behind the checkpoint: its entries tell of the old members, and a member that joins and replayed them would count those. A crash
  *       before this is mended by forcing once more.
+ *   <li>A second checkpoint records the setting as used, which {@link ForceGuard} takes as proof that the recovery is complete.
  * </ol>
  */
 final class ForcedCluster {
@@ -35,6 +36,16 @@ final class ForcedCluster {
     return new StartException(
         "failed to start",
         "--force-new-cluster cannot be used, because " + dataDirectory + " holds no data. Check --data-dir and its volume, and use the setting only on one member that has the data");
+  }
+
+  /** Takes the genesis of a restored directory on which no member has run yet, and which knows of no use of the setting. */
+  static void refuseAfterRestore(ServerConfig config, Genesis genesis) throws StartException {
+    if (genesis.contacts().size() > 1 && config.cluster().forceNew() && config.cluster().forceNewOnce()) {
+      throw new StartException(
+          "failed to start",
+          "force-new-cluster would split the cluster that " + config.dataDir() + " was just restored or imported for. Remove the setting from the configuration file"
+              + " or the environment, or restore the data with an initial-cluster of this member alone");
+    }
   }
 
   /** Checks a first use before anything is written, and returns the genesis that counts afterwards. */
@@ -50,11 +61,8 @@ final class ForcedCluster {
       }
       throw withoutData(config.dataDir());
     }
-    if (genesis.contacts().size() > 1 && config.cluster().forceNewOnce() && directory.isFreshlyRestored()) {
-      throw new StartException(
-          "failed to start",
-          "force-new-cluster would split the cluster that " + config.dataDir() + " was just restored or imported for. Remove the setting from the configuration file"
-              + " or the environment, or restore the data with an initial-cluster of this member alone");
+    if (directory.isFreshlyRestored()) {
+      refuseAfterRestore(config, genesis);
     }
     guard.requireLostQuorum(genesis.clusterId(), StoreOpener.peerUrls(config, directory, genesis), new GrpcPeerDirectory(network.channels()));
     String token = config.cluster().forceNewToken();
@@ -95,11 +103,13 @@ final class ForcedCluster {
               + " or save this member's data with `kvorum export DATADIR FILE` and make a new cluster from it with `kvorum import FILE`");
     }
     int before = members.view().members().size();
-    members.forceSingle(historyId, usedSettings);
+    members.forceSingle(historyId);
     long index = machine.appliedIndex();
     long term = index <= last ? log.term(index) : checkpointTerm;
     SnapshotMeta standing = machine.checkpoint(new SnapshotMeta(index, term, members.view().membership()));
     log.reset(index, term);
+    members.recordForceSettings(usedSettings);
+    machine.checkpoint(standing);
     LOG.warn("forced a new cluster of this member alone", "members-before", before, "index", index);
     return standing;
   }

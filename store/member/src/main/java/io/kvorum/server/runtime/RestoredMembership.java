@@ -30,7 +30,7 @@ final class RestoredMembership {
       ServerConfig.Cluster flags, Genesis genesis, PeerUrls.Resolver resolver) {
     boolean alone = genesis.contacts().size() == 1;
     // A member that once joined keeps the list of that day, which can name members that have left.
-    if (flags.forceNew() || (flags.existing() && !alone)) {
+    if ((flags.forceNew() && !flags.forceNewOnce()) || (flags.existing() && !alone)) {
       return false;
     }
     if (!(flags.discovery() instanceof Discovery.Listed)) {
