@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.BlockingClientCall;
 import io.kvorum.protocol.etcdserverpb.ClusterGrpc;
@@ -86,8 +87,7 @@ class DamagedMemberTest {
     ".seg,hash",
     ".seg,defrag",
     ".side,snapshot",
-    ".side,defrag",
-    ".side,compact"
+    ".side,defrag"
   })
   void an_operation_that_meets_damage_succeeds_when_it_is_retried(String suffix, String operation)
       throws Exception {
@@ -104,7 +104,6 @@ class DamagedMemberTest {
                     .snapshot(SnapshotRequest.getDefaultInstance())
                     .forEachRemaining(part -> {});
             case "hash" -> hash(0);
-            case "compact" -> compact(put(0, "filler1", "new"));
             default -> maintenance(0).defragment(DefragmentRequest.getDefaultInstance());
           }
         };
@@ -112,6 +111,25 @@ class DamagedMemberTest {
     assertThatThrownBy(call::run).hasMessageContainingAll("UNAVAILABLE", "is damaged");
     awaitRepair(0, suffix.equals(".seg") ? "segment" : "side_file");
     call.run();
+    assertHealthy();
+  }
+
+  /**
+   * The compaction's hash finds the damage and starts the repair. The rewrite after it fails only
+   * if it reads the file before that repair has finished.
+   */
+  @Test
+  void a_compaction_that_meets_damage_succeeds_at_once_or_when_it_is_retried() throws Exception {
+    startWithSealedSegments(2);
+    compact(put(0, "filler0", "new"));
+    flip(0, "store", ".side", KEY);
+    try {
+      compact(put(0, "filler1", "new"));
+    } catch (StatusRuntimeException beforeTheRepair) {
+      assertThat(beforeTheRepair).hasMessageContainingAll("UNAVAILABLE", "is damaged");
+    }
+    awaitRepair(0, "side_file");
+    compact(put(0, "filler1", "newer"));
     assertHealthy();
   }
 
