@@ -110,9 +110,11 @@ public final class CrdInstaller {
         .waitUntilCondition(CrdInstaller::established, ESTABLISHED_SECONDS, TimeUnit.SECONDS);
   }
 
-  private static boolean established(CustomResourceDefinition definition) {
+  /** Unlike other resources, a new CRD has its conditions as an explicit null. */
+  static boolean established(CustomResourceDefinition definition) {
     return definition != null
         && definition.getStatus() != null
+        && definition.getStatus().getConditions() != null
         && definition.getStatus().getConditions().stream()
             .anyMatch(one -> one.getType().equals("Established") && one.getStatus().equals("True"));
   }
