@@ -2,8 +2,12 @@ package io.kvorum.operator.desired;
 
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudgetBuilder;
+import io.kvorum.operator.api.KvorumMember;
+import io.kvorum.operator.api.KvorumMemberStatus.Role;
 import io.kvorum.operator.crd.KvorumCluster;
+import java.util.Collection;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /** How many voters others may evict. */
@@ -11,9 +15,19 @@ public final class Budget {
   private Budget() {}
 
   /**
+   * Counts the voters, and a learner that has caught up. Its pod gets the label of a voter only after its promotion, so until then the others must be a
+   * majority of the larger cluster without it.
+   */
+  public static int voters(Collection<KvorumMember> members) {
+    return (int) members.stream().map(KvorumMember::getStatus).filter(Objects::nonNull)
+        .filter(status -> status.role() == Role.VOTER || status.role() == Role.LEADER || status.caughtUp() > 0)
+        .count();
+  }
+
+  /**
    * Keeps a majority of the voters; learners do not count. One voter has no budget: it would only block the drain of its node.
    *
-   * @param voters voters that the cluster has now
+   * @param voters as {@link #voters} counts them
    */
   public static Optional<PodDisruptionBudget> of(KvorumCluster cluster, int voters) {
     if (voters < 2) {

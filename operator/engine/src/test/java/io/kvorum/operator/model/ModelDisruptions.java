@@ -76,10 +76,11 @@ final class ModelDisruptions {
             labelledVoters.add(name);
           }
         });
+    int voters = Budget.voters(world.members.values());
     budget =
         VolumeHealth.tooFewCopies(new Situation(seen))
-            ? Optional.of(Budget.withoutEvictions(world.cluster, labelledVoters.size()))
-            : Budget.of(world.cluster, labelledVoters.size());
+            ? Optional.of(Budget.withoutEvictions(world.cluster, voters))
+            : Budget.of(world.cluster, voters);
     peerServiceMissing = false;
     if (!world.now.isBefore(configMapDue)) {
       configMapMissing = "";

@@ -10,7 +10,6 @@ import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.api.KvorumMember;
-import io.kvorum.operator.api.KvorumMemberStatus;
 import io.kvorum.operator.api.StartMode;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Budget;
@@ -184,12 +183,7 @@ final class BaseObjects {
 
   /** Applies the PodDisruptionBudget, which allows no eviction while too few volumes would outlive their pods. */
   void budget(KvorumCluster cluster, List<KvorumMember> members, boolean tooFewCopies) {
-    int voters =
-        (int)
-            members.stream()
-                .map(member -> member.getStatus() == null ? null : member.getStatus().role())
-                .filter(role -> role == KvorumMemberStatus.Role.VOTER || role == KvorumMemberStatus.Role.LEADER)
-                .count();
+    int voters = Budget.voters(members);
     Optional<PodDisruptionBudget> budget = tooFewCopies ? Optional.of(Budget.withoutEvictions(cluster, voters)) : Budget.of(cluster, voters);
     if (budget.isPresent()) {
       want(owned(budget.get(), cluster));
