@@ -1,6 +1,7 @@
 package io.kvorum.operator.plan;
 
 import io.kvorum.operator.api.Api;
+import io.kvorum.operator.api.CurrentAction;
 import io.kvorum.operator.api.KvorumMemberStatus;
 import io.kvorum.operator.api.KvorumMemberStatus.Phase;
 import io.kvorum.operator.api.KvorumMemberStatus.Role;
@@ -86,7 +87,9 @@ public final class Members {
       return member.status().role();
     }
     if (member.listed().isEmpty()) {
-      return null;
+      // A restored member lists only itself. If the restore is undone, only members with a role start again.
+      boolean restoring = situation.currentAction().filter(action -> action.type() == CurrentAction.Type.RESTORE_IN_PLACE).isPresent();
+      return restoring ? member.status().role() : null;
     }
     if (member.listed().get().learner()) {
       return Role.LEARNER;

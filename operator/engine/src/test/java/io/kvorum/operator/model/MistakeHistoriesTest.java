@@ -28,17 +28,29 @@ class MistakeHistoriesTest {
 
   @Test
   void oneMistakeCostsNeitherTheQuorumNorData() {
-    assertThat(failures(false)).isEmpty();
+    assertThat(failures(false, FIRST, HISTORIES)).isEmpty();
   }
 
   @Test
   void twoMistakesCostNoDataAndTheQuorumReturns() {
-    assertThat(failures(true)).isEmpty();
+    assertThat(failures(true, FIRST, HISTORIES)).isEmpty();
   }
 
-  private List<String> failures(boolean two) {
+  /** The drain of a node with two members comes right after the promotion of one of them. */
+  @Test
+  void aDrainDuringAPromotionKeepsTheQuorum() {
+    assertThat(failures(false, 84_261_946, 1)).isEmpty();
+  }
+
+  /** The operator is absent until after the deadline, when the restored member already responds. */
+  @Test
+  void theOldMembersStartAgainAfterALateRestoreIsUndone() {
+    assertThat(failures(true, 84_261_756, 1)).isEmpty();
+  }
+
+  private List<String> failures(boolean two, long first, int count) {
     List<String> failures = new ArrayList<>();
-    for (long seed = FIRST; seed < FIRST + HISTORIES; seed++) {
+    for (long seed = first; seed < first + count; seed++) {
       PlannedWork work = WORK.get(Math.floorMod(seed, WORK.size()));
       List<Mistake> mistakes = new ArrayList<>();
       mistakes.add(

@@ -67,6 +67,9 @@ final class ModelStore implements StoreAdmin {
   Instant defragmentsUntil = Instant.EPOCH;
   private long nextId = 1000;
 
+  /** Brings back the cluster on the old volumes, by the name of a restored member that has served no client yet. */
+  Map<String, Runnable> undoRestore = Map.of();
+
   ModelStore(ModelWorld world, Random random) {
     this.world = world;
     this.random = random;
@@ -97,6 +100,16 @@ final class ModelStore implements StoreAdmin {
   /** A member that was made from a backup begins a cluster of its own. */
   void restored(String name, String url, long revision) {
     assertThat(revision).as("revisions do not go back for those who saw them").isGreaterThan(clusterId == 0 ? 0 : index);
+    Map<String, Entry> oldList = new TreeMap<>(list);
+    long oldId = clusterId;
+    long oldIndex = index;
+    undoRestore = Map.of(name, () -> {
+      list.clear();
+      list.putAll(oldList);
+      clusterId = oldId;
+      index = oldIndex;
+      leader = 0;
+    });
     clusterId = clusterId == 0 ? 0xbac : clusterId + 1;
     list.clear();
     leader = 0;

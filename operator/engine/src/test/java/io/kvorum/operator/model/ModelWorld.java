@@ -511,6 +511,9 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
     if (pods.containsKey(member)) {
       pods.get(member).serves = serve;
     }
+    if (serve && store.undoRestore.containsKey(member)) {
+      store.undoRestore = Map.of();
+    }
   }
 
   @Override
@@ -532,6 +535,7 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
     }
     claims.remove(member);
     members.remove(member);
+    store.undoRestore.getOrDefault(member, () -> {}).run();
   }
 
   @Override
