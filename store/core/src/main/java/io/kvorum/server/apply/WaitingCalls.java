@@ -12,7 +12,7 @@ public interface WaitingCalls {
   /** The call that waits for this request, or null: it came from another member, was given up, or is being replayed. */
   Waiting find(long requestId);
 
-  /** Called on the raft thread when role, term or leader of this member changed. */
+  /** Called on the raft thread or the peer port when role, term or leader of this member changed. */
   default void leadershipChanged(RaftStatus status) {}
 
   /** One waiting call; only the first outcome counts. Implementations never throw. */

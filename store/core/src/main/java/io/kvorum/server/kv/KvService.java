@@ -49,7 +49,7 @@ import java.util.function.UnaryOperator;
 
 /**
  * The KV service. Writes are checked here as far as they can be without the store, and go through the log. Reads go to the newest published view: serializable ones at once
- * on the calling thread, linearizable ones after a read index. Since the read index answers on the raft thread, only reads of single keys and counts run there; the others
+ * on the calling thread, linearizable ones after a read index. Those of single keys and counts then continue on the event loop of their call; the others
  * run on the readers. None of these threads waits for the disk: a read that misses the page cache starts again on the {@link DiskReaders}.
  */
 public final class KvService {

@@ -85,7 +85,7 @@ public final class Lessor implements LeaseState, MetricSource {
     return clock.now();
   }
 
-  /** Runs on the raft thread after each change of role or term. Must not block. */
+  /** Runs on the raft thread or the peer port after each change of role or term. Must not block. */
   void onLeadership(Runnable listener) {
     leadershipListener = listener;
   }

@@ -4,7 +4,7 @@ import io.kvorum.client.EtcdError;
 import io.kvorum.raft.RaftStatus;
 
 /**
- * When this member last gained or lost sight of a leader, to tell a caller why its write timed out. Written by the raft thread, read by others.
+ * When this member last gained or lost sight of a leader, to tell a caller why its write timed out. Written by one thread at a time, read by others.
  */
 final class LeadershipHistory {
   /**

@@ -7,10 +7,12 @@ import io.kvorum.raft.node.RaftNode;
 import io.kvorum.raft.node.ReadCallback;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.LinearizableReads;
+import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
 import java.lang.System.Logger.Level;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
@@ -45,6 +47,8 @@ public final class ReadIndexReads implements LinearizableReads, MetricSource {
   }
 
   private void read(boolean awaitsApply, Completion<Void> completion) {
+    // The read index arrives on the one thread of the peer port, which must not do the work of clients.
+    Executor caller = EventLoops.current();
     node.readIndex(
         new ReadCallback() {
           @Override
@@ -54,7 +58,7 @@ public final class ReadIndexReads implements LinearizableReads, MetricSource {
 
           @Override
           public void ready() {
-            tell(() -> completion.done(null));
+            tell(() -> caller.execute(() -> tell(() -> completion.done(null))));
           }
 
           @Override
@@ -73,7 +77,7 @@ public final class ReadIndexReads implements LinearizableReads, MetricSource {
         .counter("etcd_server_read_indexes_failed_total", "The total number of failed read indexes seen.", failed.sum());
   }
 
-  /** A reader's failure is its own: the raft thread goes on. When the member stops, the port that an answer should go to may be closed already. */
+  /** A reader's failure is its own: consensus goes on. When the member stops, the port that an answer should go to may be closed already. */
   private static void tell(Runnable outcome) {
     try {
       outcome.run();

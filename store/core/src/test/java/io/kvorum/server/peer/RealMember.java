@@ -92,7 +92,7 @@ final class RealMember implements AutoCloseable {
     SnapshotMeta start = new SnapshotMeta(store.checkpoint().index(), store.checkpoint().term(), members.view().membership());
     node =
         RaftDriver.open(
-            RaftConfig.defaults(id), DriverOptions.of(100, 1_000), log, start, checkpointingOften(machine), transport, TimeSource.SYSTEM,
+            RaftConfig.defaults(id), DriverOptions.of(100, 1_000), log, start, checkpointingOften(machine), transport, loop, TimeSource.SYSTEM,
             bound -> ThreadLocalRandom.current().nextInt(bound), FailPoint.NONE);
     proposals = new LogProposals(id, node, calls, new SpaceQuota(new WalBacklog(() -> false, System::nanoTime), id, store, () -> Optional.of(store.diskSpace()), alarms, limits::quotaBytes, lease -> 0), limits, timer).start();
     receiver = new SnapshotReceiver(directory, store, node, failPoint, progress);

@@ -98,7 +98,8 @@ final class Consensus {
             space.reporting(lostData),
             () -> failure.complete(new RemovedException(id)));
     node =
-        new RaftOpener(config, genesis, opened, replica, lostData).open(transport, space, random);
+        new RaftOpener(config, genesis, opened, replica, lostData)
+            .open(transport, network.loop(), space, random);
     var _ = node.failure().thenAccept(lostData::raftFailed);
 
     // Only the alarm stops other members from admitting writes that fill this disk, so it may be

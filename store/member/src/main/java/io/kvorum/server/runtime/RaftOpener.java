@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.ScheduledExecutorService;
 
 /** Recovers the position of the state machine, and opens the Raft node there. */
 record RaftOpener(
@@ -26,7 +27,8 @@ record RaftOpener(
     Replica replica,
     LostDataGuard lostData) {
 
-  RaftNode open(PeerTransport transport, MemberSpace space, Random random)
+  RaftNode open(
+      PeerTransport transport, ScheduledExecutorService network, MemberSpace space, Random random)
       throws IOException, StartException {
     Limits limits = config.limits();
     int electionTicks = limits.electionMillis() / limits.heartbeatMillis();
@@ -55,6 +57,7 @@ record RaftOpener(
         recover(),
         replica.machine(),
         transport,
+        network,
         TimeSource.SYSTEM,
         random::nextInt,
         opened.failPoint(),

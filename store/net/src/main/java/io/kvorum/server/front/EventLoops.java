@@ -18,10 +18,13 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.internal.ThreadExecutorMap;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /** Network threads: epoll where it is to be had. */
@@ -63,6 +66,18 @@ public final class EventLoops implements AutoCloseable {
   /** For what is small but must not wait behind clients. */
   public static EventLoops single(String name) {
     return new EventLoops(name, 1);
+  }
+
+  /** Returns an executor for the calling thread's event loop. It runs a task at once when it is already there, or if the caller is no event loop. */
+  public static Executor current() {
+    EventExecutor loop = ThreadExecutorMap.currentExecutor();
+    return task -> {
+      if (loop == null || loop.inEventLoop()) {
+        task.run();
+      } else {
+        loop.execute(task);
+      }
+    };
   }
 
   /** The same threads, for ports that open with the entrance. */

@@ -205,7 +205,7 @@ final class Applier {
     return new SnapshotMeta(applied, appliedTerm, core.status().membership());
   }
 
-  /** Until {@link #returnToCore} the watchdog may run the core, so this thread must not touch it. */
+  /** Until {@link #returnToCore} the network thread may run the core, so this thread must not touch it. */
   private void leaveCore(Operation operation) {
     activity.begin(operation);
     lock.release();

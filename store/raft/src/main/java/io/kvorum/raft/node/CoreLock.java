@@ -3,43 +3,38 @@ package io.kvorum.raft.node;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Guards the Raft core and its input queues. The Raft thread holds the lock except while it is in
- * the state machine. The {@link Watchdog} may borrow it then, and returns it as soon as the Raft
- * thread asks for it.
+ * Guards the Raft core and its input queues. The Raft thread holds the lock except while it waits
+ * or is in the state machine. The network thread never waits for the lock: if it finds it taken, it
+ * is told to try again after the next release.
  */
 final class CoreLock {
   private final ReentrantLock lock = new ReentrantLock();
-  private final Doorbell bell;
-  private volatile boolean wanted;
+  private final Runnable retry;
+  private volatile boolean missed;
 
-  /**
-   * @param bell wakes the thread that holds the lock
-   */
-  CoreLock(Doorbell bell) {
-    this.bell = bell;
+  CoreLock(Runnable retry) {
+    this.retry = retry;
   }
 
-  /** Raft thread only. Waits for at most one round of the watchdog. */
+  /** Raft thread only. Waits for the round that the network thread may be running. */
   void acquire() {
+    lock.lock();
+  }
+
+  /** Network thread only. Returns whether it has the lock now. */
+  boolean tryAcquire() {
+    missed = true;
     if (!lock.tryLock()) {
-      wanted = true;
-      bell.ring();
-      lock.lock();
-      wanted = false;
+      return false;
     }
-  }
-
-  /** Takes the lock if the Raft thread neither holds it nor waits for it. Watchdog only. */
-  boolean tryBorrow() {
-    return !wanted && lock.tryLock();
-  }
-
-  /** Whether the Raft thread is waiting for the lock. */
-  boolean isWanted() {
-    return wanted;
+    missed = false;
+    return true;
   }
 
   void release() {
     lock.unlock();
+    if (missed) {
+      retry.run();
+    }
   }
 }

@@ -1,37 +1,36 @@
 package io.kvorum.raft.node;
 
-import java.lang.invoke.VarHandle;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 
 /**
- * Wakes one thread that has run out of work. The producer fills its queue and rings; the consumer says that it parks and then looks once more. The
- * full fences between writing one and reading
- * the other on both sides make sure that one of the two sees the other. Nobody spins.
+ * Wakes one thread that has run out of work. A producer fills its queue and then rings. A ring that
+ * comes while the thread is awake ends its next wait at once, so none is lost. Nobody spins.
  */
 final class Doorbell {
-  private final AtomicBoolean parked = new AtomicBoolean();
+  private enum State {
+    AWAKE,
+    RUNG,
+    PARKED
+  }
+
+  private final AtomicReference<State> state = new AtomicReference<>(State.AWAKE);
   private volatile Thread thread;
 
   /** Work was queued. */
   void ring() {
-    VarHandle.fullFence();
-    if (parked.getOpaque() && parked.compareAndSet(true, false)) {
+    if (state.getAndSet(State.RUNG) == State.PARKED) {
       LockSupport.unpark(thread);
     }
   }
 
-  /** Parks the calling thread, one at a time, until somebody rings or the time is over; not at all when there is work. */
-  void await(long nanos, BooleanSupplier hasWork) {
-    if (thread != Thread.currentThread()) {
-      thread = Thread.currentThread();
-    }
-    parked.set(true);
-    VarHandle.fullFence();
-    if (!hasWork.getAsBoolean() && nanos > 0) {
+  /** Parks until a ring, or for at most this time. The caller must look for work afterwards. */
+  void await(long nanos) {
+    thread = Thread.currentThread();
+    if (nanos > 0 && state.compareAndSet(State.AWAKE, State.PARKED)) {
       LockSupport.parkNanos(this, nanos);
     }
-    parked.set(false);
+    // Unlike a plain write, this also makes the work of the last producer visible.
+    state.getAndSet(State.AWAKE);
   }
 }

@@ -8,14 +8,12 @@ import io.kvorum.raft.log.SegmentedLog;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /**
- * Makes appends durable and sends what waits for that: on the raft thread itself when it may, else on a thread of its own, so that acknowledgements
- * are taken while the disk works. Whatever is
- * queued when the disk becomes free goes out in one sync.
+ * Makes appends durable, and then sends what has waited for that. The raft thread of a sole voter waits for the disk itself. Otherwise a thread of its own
+ * does, so that acknowledgements are taken meanwhile. Whatever is
+ * queued when the disk becomes free goes out in one sync. Only the holder of the {@link CoreLock} calls this class.
  */
 final class LogStage implements AutoCloseable {
   /** Appends under way; the core hands out no more while so many wait. */
@@ -32,27 +30,30 @@ final class LogStage implements AutoCloseable {
   private final SegmentedLog log;
   private final Transport transport;
   private final Consumer<Throwable> onFailure;
-  private final Doorbell raftThread;
+  private final Runnable onDurable;
   private final OperationTracker raftActivity;
   private final OperationTracker logActivity = new OperationTracker();
   private final Doorbell bell = new Doorbell();
   private final MpscQueue<Work> queued = new MpscQueue<>(IN_FLIGHT_MAX);
-  private final AtomicReference<Durable> durable = new AtomicReference<>();
-  private final AtomicInteger inFlight = new AtomicInteger();
+  private final MpscQueue<Work> done = new MpscQueue<>(IN_FLIGHT_MAX);
   private final Thread thread;
+
+  /** Appends that were queued and have not been taken as durable yet. */
+  private int inFlight;
+
   private boolean started;
   private boolean restIsDue;
   private volatile boolean stopping;
 
   /**
-   * @param raftThread rung when appends became durable
+   * @param onDurable runs on the log thread when appends have become durable
    * @param raftActivity records the writes that the raft thread makes itself
    * @param onFailure told once, on the log thread, when the log failed
    */
-  LogStage(SegmentedLog log, Transport transport, Doorbell raftThread, OperationTracker raftActivity, Consumer<Throwable> onFailure) {
+  LogStage(SegmentedLog log, Transport transport, Runnable onDurable, OperationTracker raftActivity, Consumer<Throwable> onFailure) {
     this.log = log;
     this.transport = transport;
-    this.raftThread = raftThread;
+    this.onDurable = onDurable;
     this.raftActivity = raftActivity;
     this.onFailure = onFailure;
     this.thread = Thread.ofPlatform().name("raft-log").daemon().unstarted(this::run);
@@ -64,15 +65,15 @@ final class LogStage implements AutoCloseable {
   }
 
   boolean hasRoom() {
-    return inFlight.get() < IN_FLIGHT_MAX;
+    return inFlight < IN_FLIGHT_MAX;
   }
 
   boolean isIdle() {
-    return inFlight.get() == 0;
+    return inFlight == 0;
   }
 
   /**
-   * Hands over one Ready's writes. Raft thread only.
+   * Hands over one Ready's writes.
    *
    * @param inline whether this thread may wait for the disk; it does if no earlier write is under way
    * @return the last entry if it is durable already; else it comes from {@link #takeDurable}, as far as there is one
@@ -91,7 +92,7 @@ final class LogStage implements AutoCloseable {
     if (last == null && promises.isEmpty() && !log.needsSync()) {
       return null;
     }
-    inFlight.incrementAndGet();
+    inFlight++;
     if (!queued.offer(new Work(promises, last))) {
       throw new IllegalStateException("more than " + IN_FLIGHT_MAX + " appends under way");
     }
@@ -103,13 +104,19 @@ final class LogStage implements AutoCloseable {
     return null;
   }
 
-  /** Last entry of the newest append that became durable since the last call, or null; it stands for all earlier ones. Raft thread only. */
+  /** Sends the promises of the appends that have become durable, and returns their last entry, or null. It stands for all earlier ones. */
   Durable takeDurable() {
-    return durable.get() == null ? null : durable.getAndSet(null);
+    Durable newest = null;
+    for (Work work = done.poll(); work != null; work = done.poll()) {
+      inFlight--;
+      send(work.promises);
+      newest = work.last != null ? work.last : newest;
+    }
+    return newest;
   }
 
   boolean hasDurable() {
-    return durable.get() != null;
+    return !done.isEmpty();
   }
 
   /** Called by the raft thread once a tick: if it wrote nothing itself since the last one, notes in the file that all that it wrote is durable. */
@@ -133,18 +140,17 @@ final class LogStage implements AutoCloseable {
     activity.end();
   }
 
-  /** Waits until nothing is under way. */
-  void drain() {
-    while (!isIdle() && !stopping) {
-      raftThread.await(1_000_000L, this::isIdle);
-    }
+  /** Whether the log thread has ended, or is about to. */
+  boolean isStopping() {
+    return stopping;
   }
 
   private void run() {
     try {
       while (!stopping) {
-        bell.await(REST_NANOS, () -> !queued.isEmpty() || stopping);
-        if (queued.isEmpty() && isIdle()) {
+        long began = System.nanoTime();
+        bell.await(REST_NANOS);
+        if (queued.isEmpty() && System.nanoTime() - began >= REST_NANOS) {
           mark(logActivity);
         }
         work();
@@ -153,7 +159,6 @@ final class LogStage implements AutoCloseable {
     } catch (IOException | RuntimeException | Error e) {
       stopping = true;
       onFailure.accept(e);
-      raftThread.ring();
     }
   }
 
@@ -164,16 +169,9 @@ final class LogStage implements AutoCloseable {
         batch.add(next);
       }
       sync(logActivity);
-      Durable newest = null;
-      for (Work done : batch) {
-        send(done.promises);
-        newest = done.last != null ? done.last : newest;
-      }
-      if (newest != null) {
-        durable.set(newest);
-      }
-      inFlight.addAndGet(-batch.size());
-      raftThread.ring();
+      // Both queues have room for all appends that are under way.
+      batch.forEach(done::offer);
+      onDurable.run();
     }
   }
 

@@ -35,7 +35,7 @@ final class ProposalQueue {
   private final AtomicLong bytes = new AtomicLong();
   private final MpscQueue<Change> queuedChanges = new MpscQueue<>(MEMBERSHIP_MAX);
 
-  // Raft thread only.
+  // Guarded by the CoreLock.
   private final ArrayDeque<Proposal> kept = new ArrayDeque<>();
   private final ArrayDeque<Change> keptChanges = new ArrayDeque<>();
 
@@ -66,7 +66,7 @@ final class ProposalQueue {
     return queuedChanges.offer(new Change(change, time.nanoTime() + timeoutNanos));
   }
 
-  /** What another member has handed over and the core does not take now. Beyond a bound it is lost, as any message may be. Raft thread only. */
+  /** What another member has handed over and the core does not take now. Beyond a bound it is lost, as any message may be. The caller holds the {@link CoreLock}. */
   void keep(Message forwarded) {
     for (Entry entry : forwarded.entries()) {
       switch (entry.type()) {

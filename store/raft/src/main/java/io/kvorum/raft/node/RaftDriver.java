@@ -17,18 +17,15 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.IntUnaryOperator;
 import java.util.function.Predicate;
 
 /**
- * Runs one member's consensus: the raft thread carries core, apply and answers; the log has a thread of its own while there are other voters, so
- * that their answers are taken while the disk works,
- * and is called on the raft thread while this member is the only voter.
- *
- * <p>One round of the raft thread, see {@link RaftLoop}: take in messages and what became durable, tick, propose, ask for reads, carry out the
- * core's results.
+ * Runs one member's consensus on three threads. The network thread runs the core, the log thread waits for the disk, and the raft thread applies entries.
+ * While this member is the only voter, the raft thread does all three. {@link RaftLoop} describes a round.
  *
  * <p>Life: {@link #open}, {@link #replay} if there is something else to do meanwhile, {@link #start}, {@link #close}. The node stops by itself when the log fails, when the state machine throws, and when it
  * applied its own removal ({@link RemovedException});
@@ -46,7 +43,8 @@ public final class RaftDriver implements RaftNode {
   private final AtomicLong messageBytes = new AtomicLong();
   private final MpscQueue<RaftLoop.Control> controls = new MpscQueue<>(CONTROLS_MAX);
   private final MpscQueue<RaftLoop.Control> machineTasks = new MpscQueue<>(CONTROLS_MAX);
-  private final CoreLock lock = new CoreLock(bell);
+  private final RoundScheduler rounds;
+  private final CoreLock lock;
   private final StallDetector stalls;
   private final Watchdog watchdog;
   private final ProposalQueue proposals;
@@ -65,7 +63,7 @@ public final class RaftDriver implements RaftNode {
 
   /** What {@link RaftLoop} works with. Controls need only the core; machine tasks also need the state machine, so they wait for the raft thread. */
   record Inbox(
-      Doorbell bell, MpscQueue<Message> messages, AtomicLong messageBytes, MpscQueue<RaftLoop.Control> controls,
+      Doorbell bell, RoundScheduler rounds, MpscQueue<Message> messages, AtomicLong messageBytes, MpscQueue<RaftLoop.Control> controls,
       MpscQueue<RaftLoop.Control> machineTasks, ProposalQueue proposals, ReadQueue reads) {}
 
   private RaftDriver(
@@ -75,6 +73,7 @@ public final class RaftDriver implements RaftNode {
       SnapshotMeta start,
       StateMachine machine,
       Transport transport,
+      Executor network,
       TimeSource time,
       IntUnaryOperator jitter,
       FailPoint failPoint,
@@ -82,19 +81,21 @@ public final class RaftDriver implements RaftNode {
     this.options = options;
     this.log = log;
     this.time = time;
+    this.rounds = new RoundScheduler(network, this::networkRound);
+    this.lock = new CoreLock(rounds::soon);
     this.proposals = new ProposalQueue(options, time);
     this.reads = new ReadQueue(options, time, time.nanoTime());
     Applier.Snapshots snapshots = new Applier.Snapshots(start);
     RaftCore core = new RaftCore(config, log.hardState(), start.membership(), start.index(), log, jitter, snapshots::newest);
     OperationTracker activity = new OperationTracker();
-    LogStage stage = new LogStage(log, transport, bell, activity, this::fail);
+    LogStage stage = new LogStage(log, transport, this::wake, activity, this::fail);
     Applier applier = new Applier(config.id(), core, log, machine, time, failPoint, start, snapshots, lock, activity);
-    Inbox inbox = new Inbox(bell, messages, messageBytes, controls, machineTasks, proposals, reads);
+    Inbox inbox = new Inbox(bell, rounds, messages, messageBytes, controls, machineTasks, proposals, reads);
     long tickNanos = options.tickMillis() * 1_000_000L;
     TransferTracker transfers = new TransferTracker(time, config.electionTicks() * tickNanos);
     this.stalls = new StallDetector(List.of(stage.activity(), activity), tickNanos, config.electionTicks() * tickNanos);
     this.loop = new RaftLoop(this, options, core, stage, applier, log, machine, transport, time, inbox, transfers, lock, stalls, room);
-    this.watchdog = new Watchdog(loop, lock, stalls, time, tickNanos, this::fail);
+    this.watchdog = new Watchdog(loop, rounds, stalls, time, tickNanos, this::fail);
     this.status = core.status();
     this.repairStatus = core.repairStatus();
     this.thread = Thread.ofPlatform().name("raft").unstarted(this::run);
@@ -111,7 +112,8 @@ public final class RaftDriver implements RaftNode {
    *     {@link StateMachine#appliedIndex}. If it is ahead of the log, or in conflict with it (a crash between installing a snapshot and resetting
    *     the log), the log is reset to it
    * @param machine what is applied to
-   * @param transport called only after {@link #start}, on the raft thread and the log thread
+   * @param transport called only after {@link #start}, by one thread at a time
+   * @param network the one thread that reads and writes the transport's connections. It must not stop before this node has
    * @param time clocks
    * @param jitter {@code n -> [0, n)}, spreads election time-outs
    * @param failPoint {@code raft.node.before-checkpoint}, {@code raft.node.after-checkpoint}, {@code raft.node.after-install}
@@ -125,17 +127,18 @@ public final class RaftDriver implements RaftNode {
       SnapshotMeta start,
       StateMachine machine,
       Transport transport,
+      Executor network,
       TimeSource time,
       IntUnaryOperator jitter,
       FailPoint failPoint)
       throws IOException {
-    return open(config, options, log, start, machine, transport, time, jitter, failPoint, DiskRoom.UNLIMITED);
+    return open(config, options, log, start, machine, transport, network, time, jitter, failPoint, DiskRoom.UNLIMITED);
   }
 
   /** As the other method, for a member that takes only the entries that {@code room} admits. */
   public static RaftDriver open(
-      RaftConfig config, DriverOptions options, SegmentedLog log, SnapshotMeta start, StateMachine machine, Transport transport, TimeSource time, IntUnaryOperator jitter,
-      FailPoint failPoint, DiskRoom room)
+      RaftConfig config, DriverOptions options, SegmentedLog log, SnapshotMeta start, StateMachine machine, Transport transport, Executor network,
+      TimeSource time, IntUnaryOperator jitter, FailPoint failPoint, DiskRoom room)
       throws IOException {
     if (machine.appliedIndex() != start.index()) {
       throw new IllegalStateException("the state machine stands at " + machine.appliedIndex() + ", its checkpoint at " + start.index());
@@ -151,7 +154,7 @@ public final class RaftDriver implements RaftNode {
       log.append(new HardState(start.term(), 0, Math.max(start.index(), state.commit())), List.of());
       log.sync();
     }
-    return new RaftDriver(config, options, log, start, machine, transport, time, jitter, failPoint, room);
+    return new RaftDriver(config, options, log, start, machine, transport, network, time, jitter, failPoint, room);
   }
 
   @Override
@@ -184,6 +187,19 @@ public final class RaftDriver implements RaftNode {
       aloneAndCurrent = false;
       watchdog.close();
       loop.end(failure.isDone());
+    }
+  }
+
+  private void networkRound() {
+    loop.roundWithoutApply();
+  }
+
+  /** Makes sure that a round follows the input that was just queued. */
+  private void wake() {
+    if (loop.prefersRaftThread()) {
+      bell.ring();
+    } else {
+      rounds.soon();
     }
   }
 
@@ -228,7 +244,7 @@ public final class RaftDriver implements RaftNode {
     if (seen.commit() - seen.applied() > options.maxUnapplied() || !proposals.offer(request)) {
       return ProposeResult.REFUSED;
     }
-    bell.ring();
+    wake();
     return ProposeResult.ACCEPTED;
   }
 
@@ -264,7 +280,7 @@ public final class RaftDriver implements RaftNode {
     if (!proposals.offer(change)) {
       return ProposeResult.REFUSED;
     }
-    bell.ring();
+    wake();
     return ProposeResult.ACCEPTED;
   }
 
@@ -277,7 +293,7 @@ public final class RaftDriver implements RaftNode {
     } else if (!reads.offer(callback)) {
       callback.failed(ReadCallback.Failure.TOO_MANY);
     } else {
-      bell.ring();
+      wake();
       loop.cancelLate();
     }
   }
@@ -314,7 +330,7 @@ public final class RaftDriver implements RaftNode {
       messageBytes.addAndGet(-bytes);
       return false;
     }
-    bell.ring();
+    wake();
     return true;
   }
 
@@ -369,7 +385,11 @@ public final class RaftDriver implements RaftNode {
       cancelled.run();
       return;
     }
-    bell.ring();
+    if (queue == machineTasks) {
+      bell.ring();
+    } else {
+      wake();
+    }
     loop.cancelLate();
   }
 

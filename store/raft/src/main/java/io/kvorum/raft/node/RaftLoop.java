@@ -18,11 +18,12 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * What the raft thread does.
+ * One round of consensus, and the loop of the raft thread.
  *
  * <ol>
  *   <li>Take in what the log made durable, received messages as far as the {@link AppendThrottle} admits them, requests of other threads.
@@ -30,15 +31,16 @@ import java.util.stream.Stream;
  *       that nobody campaigns only because it slept.
  *   <li>Hand over proposals, all that are queued; ask for reads.
  *   <li>Carry out the core's results until there are none, in the order that {@link Ready} demands.
- *   <li>Publish the status. With nothing done, park until the next tick.
+ *   <li>Publish the status.
  * </ol>
  *
- * <p>While the raft thread is in the state machine for longer than a tick, the {@link Watchdog} runs these rounds without their apply step. Whoever
- * runs a round holds the {@link CoreLock}.
+ * <p>New input starts a round on the network thread, so a message is received, handled and answered without a thread switch. That round only queues
+ * committed entries. The raft thread wakes for those and at each tick, and runs rounds that also apply. Whoever runs a round holds the {@link CoreLock}.
  */
 final class RaftLoop {
   private static final Logger LOG = System.getLogger(RaftLoop.class.getName());
   private static final int MESSAGES_PER_ROUND = 4096;
+  private static final long DRAIN_POLL_NANOS = 1_000_000;
 
   /** For so long a removed leader waits for its successor. */
   private static final int HAND_OVER_TICKS = 20;
@@ -60,6 +62,11 @@ final class RaftLoop {
   private final AppendThrottle throttle;
   private volatile long nextTick;
   private volatile boolean ticking;
+  private volatile boolean soleVoter;
+
+  /** The network thread has ticked, and the raft thread has not done its own work for that tick. */
+  private volatile boolean tickedElsewhere;
+
   private boolean alone;
   private boolean leaving;
   private boolean holdsProposals;
@@ -68,7 +75,7 @@ final class RaftLoop {
   private Incoming incoming;
   private volatile boolean ended;
 
-  /** A request of another thread: carried out on the raft thread, or cancelled when the node stops first. */
+  /** A request of another thread: carried out in a round, or cancelled when the node stops first. */
   record Control(Runnable action, Runnable cancelled) {}
 
   /** A received snapshot that the core is asked about. */
@@ -114,7 +121,7 @@ final class RaftLoop {
     // What is committed already is applied before anything else; a sole voter leads with its first tick.
     carryOutAll();
     while (!driver.isStarted() && !driver.isStopping()) {
-      inbox.bell().await(tickNanos, () -> driver.isStarted() || driver.isStopping());
+      inbox.bell().await(tickNanos);
     }
     publish();
     int ticks = isSoleVoter() ? 1 : options.initialTicks();
@@ -126,7 +133,8 @@ final class RaftLoop {
     while (!driver.isStopping()) {
       takeIn();
       runMachineTasks();
-      if (tick()) {
+      if (tick() || tickedElsewhere) {
+        tickedElsewhere = false;
         stage.rest();
         applier.rest();
       }
@@ -137,12 +145,14 @@ final class RaftLoop {
       while (carryOutAndApply() && hasWork() && time.nanoTime() - until < 0) {}
       publish();
       if (applier.removed() && !handsOver()) {
-        stage.drain();
+        drainLog();
         driver.fail(new RemovedException(core.status().id()));
         return;
       }
-      if (!hasInput() && !hasWork()) {
-        inbox.bell().await(untilTick(), () -> hasInput() || !inbox.machineTasks().isEmpty() || driver.isStopping());
+      if (!hasInput() && !hasWork() && !tickedElsewhere) {
+        lock.release();
+        inbox.bell().await(untilTick());
+        lock.acquire();
       }
     }
   }
@@ -152,17 +162,42 @@ final class RaftLoop {
     return ticking && untilTick() < -tickNanos / 2;
   }
 
-  /** One round on the watchdog's thread, while the raft thread is in the state machine. Committed entries are only queued. */
-  void roundWithoutApply() throws IOException {
-    takeIn();
-    tick();
-    feedProposals();
-    inbox.reads().advance(core);
-    while (carryOut(false)) {}
-    inbox.reads().applied(applier.applied());
-    publish();
-    if (!hasInput() && !hasReady()) {
-      inbox.bell().await(untilTick(), () -> hasInput() || lock.isWanted());
+  /** Whether new input should wake the raft thread. A sole voter needs no network, and does all its work there. Any thread. */
+  boolean prefersRaftThread() {
+    return !ticking || (soleVoter && !tickedElsewhere && !missedTick());
+  }
+
+  /** One round on the network thread. Committed entries are only queued, for the raft thread. */
+  void roundWithoutApply() {
+    if (!ticking || !lock.tryAcquire()) {
+      return;
+    }
+    boolean needsRaftThread = false;
+    try {
+      if (driver.isStopping()) {
+        return;
+      }
+      takeIn();
+      if (tick()) {
+        tickedElsewhere = true;
+      }
+      feedProposals();
+      inbox.reads().advance(core);
+      while (carryOut(false)) {}
+      inbox.reads().applied(applier.applied());
+      publish();
+      if (hasInput() || hasReady()) {
+        inbox.rounds().soon();
+      }
+      needsRaftThread = !applier.isIdle() || applier.removed();
+    } catch (IOException | RuntimeException | Error e) {
+      // The raft thread must see the failure before it can use the core again.
+      driver.fail(e);
+    } finally {
+      lock.release();
+    }
+    if (needsRaftThread) {
+      inbox.bell().ring();
     }
   }
 
@@ -225,6 +260,15 @@ final class RaftLoop {
     }
   }
 
+  /** Waits until no write is under way. */
+  private void drainLog() {
+    takeDurable();
+    while (!stage.isIdle() && !stage.isStopping()) {
+      LockSupport.parkNanos(this, DRAIN_POLL_NANOS);
+      takeDurable();
+    }
+  }
+
   private void runMachineTasks() {
     for (Control task = inbox.machineTasks().poll(); task != null; task = inbox.machineTasks().poll()) {
       task.action.run();
@@ -245,7 +289,7 @@ final class RaftLoop {
     return true;
   }
 
-  private long untilTick() {
+  long untilTick() {
     return nextTick - time.nanoTime();
   }
 
@@ -328,8 +372,9 @@ final class RaftLoop {
   private void publish() {
     inbox.reads().advance(core);
     RaftStatus status = core.status();
+    soleVoter = isSoleVoter();
     // A voter that has just been removed may have acknowledged entries that are still queued here.
-    alone = status.role() == Role.LEADER && isSoleVoter() && applier.appliedTerm() == status.term() && (alone || !hasWork());
+    alone = status.role() == Role.LEADER && soleVoter && applier.appliedTerm() == status.term() && (alone || !hasWork());
     driver.publish(status, alone);
     if (told == null || told.role() != status.role() || told.term() != status.term() || told.leader() != status.leader()) {
       LOG.log(
@@ -381,8 +426,7 @@ final class RaftLoop {
     if (incoming == null || incoming.meta.index() != meta.index()) {
       throw new IllegalStateException("a snapshot at " + meta.index() + " is to be installed, but its files are not here");
     }
-    stage.drain();
-    takeDurable();
+    drainLog();
     applier.install(meta, incoming.directory);
     incoming = null;
   }

@@ -28,7 +28,7 @@ final class ReadQueue {
   private final MpscQueue<Waiting> queued;
   private final AtomicInteger count = new AtomicInteger();
 
-  // Raft thread only.
+  // Guarded by the CoreLock.
   private ArrayDeque<Waiting> waiting = new ArrayDeque<>();
   private final ArrayDeque<Confirmed> confirmed = new ArrayDeque<>();
   private ArrayDeque<Waiting> round = new ArrayDeque<>();

@@ -38,7 +38,7 @@ public interface StateMachine {
   void endBatch(long appliedIndex);
 
   /**
-   * Called whenever role, term or leader changed, one call at a time. It may run on the watchdog's thread while another method is running, so it must
+   * Called whenever role, term or leader changed, one call at a time. It may run on the network thread while another method is running, so it must
    * not touch the replicated state.
    */
   void leadershipChanged(RaftStatus status);

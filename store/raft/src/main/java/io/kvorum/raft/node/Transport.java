@@ -8,6 +8,6 @@ import java.util.List;
  * {@link RaftNode#reportUnreachable}. A message of type SNAPSHOT starts a file transfer whose end is reported to {@link RaftNode#reportSnapshot}.
  */
 public interface Transport {
-  /** Never blocks; called on the raft thread or the log thread. */
+  /** Never blocks. One thread at a time calls it, usually the network thread. */
   void send(List<Message> messages);
 }

@@ -1,7 +1,6 @@
 package io.kvorum.raft.node;
 
 import io.kvorum.raft.Stall;
-import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.Optional;
@@ -9,18 +8,15 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
- * A thread that wakes once a tick to look for stalls and to keep consensus running.
- *
- * <p>The Raft thread applies entries itself, which saves each write two thread switches. When it is
- * in the state machine and has missed a tick, the watchdog borrows the {@link CoreLock} and runs
- * the rounds of {@link RaftLoop} without their apply step. Heartbeats, votes, replication and
- * commits therefore continue during a long apply or checkpoint.
+ * A thread that wakes once a tick to look for stalls. While the Raft thread is in the state machine
+ * and misses its ticks, the watchdog asks the network thread for the rounds that tick. Heartbeats
+ * and elections therefore continue during a long apply or checkpoint.
  */
 final class Watchdog implements AutoCloseable {
   private static final Logger LOG = System.getLogger(Watchdog.class.getName());
 
   private final RaftLoop loop;
-  private final CoreLock lock;
+  private final RoundScheduler rounds;
   private final StallDetector detector;
   private final TimeSource time;
   private final long tickNanos;
@@ -31,13 +27,13 @@ final class Watchdog implements AutoCloseable {
 
   Watchdog(
       RaftLoop loop,
-      CoreLock lock,
+      RoundScheduler rounds,
       StallDetector detector,
       TimeSource time,
       long tickNanos,
       Consumer<Throwable> onFailure) {
     this.loop = loop;
-    this.lock = lock;
+    this.rounds = rounds;
     this.detector = detector;
     this.time = time;
     this.tickNanos = tickNanos;
@@ -52,25 +48,16 @@ final class Watchdog implements AutoCloseable {
   private void run() {
     try {
       while (!stopping) {
-        LockSupport.parkNanos(this, tickNanos);
+        // It wakes just when the next tick would count as missed.
+        long halfTick = tickNanos / 2;
+        LockSupport.parkNanos(this, Math.clamp(loop.untilTick() + halfTick, halfTick, tickNanos));
         sample();
-        if (loop.missedTick() && lock.tryBorrow()) {
-          runConsensus();
+        if (loop.missedTick()) {
+          rounds.soon();
         }
       }
-    } catch (IOException | RuntimeException | Error e) {
+    } catch (RuntimeException | Error e) {
       onFailure.accept(e);
-    }
-  }
-
-  private void runConsensus() throws IOException {
-    try {
-      while (!lock.isWanted() && !stopping) {
-        loop.roundWithoutApply();
-        sample();
-      }
-    } finally {
-      lock.release();
     }
   }
 
@@ -86,10 +73,6 @@ final class Watchdog implements AutoCloseable {
     previous = stall;
   }
 
-  /**
-   * Stops the thread. The Raft thread calls this while it holds the lock, so the watchdog exits
-   * without touching the core.
-   */
   @Override
   public void close() {
     stopping = true;

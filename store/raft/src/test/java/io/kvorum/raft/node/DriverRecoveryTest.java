@@ -95,7 +95,7 @@ class DriverRecoveryTest {
       assertThatThrownBy(
               () ->
                   RaftDriver.open(
-                      RaftConfig.defaults(1), cluster.driverOptions, log, start, empty, messages -> {}, TimeSource.SYSTEM, n -> 0, name -> {}))
+                      RaftConfig.defaults(1), cluster.driverOptions, log, start, empty, messages -> {}, one.network, TimeSource.SYSTEM, n -> 0, name -> {}))
           .isInstanceOf(IllegalStateException.class)
           .hasMessageContaining("missing");
       log.close();

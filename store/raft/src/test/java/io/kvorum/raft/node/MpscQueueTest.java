@@ -40,7 +40,7 @@ class MpscQueueTest {
                 long[] item = queue.poll();
                 if (item == null) {
                   // Far longer than the test may take: a lost wake-up would hang it.
-                  bell.await(3_600_000_000_000L, () -> !queue.isEmpty());
+                  bell.await(3_600_000_000_000L);
                   continue;
                 }
                 inOrder.compareAndSet(true, next[(int) item[0]] == item[1]);

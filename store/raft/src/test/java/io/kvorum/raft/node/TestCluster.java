@@ -25,6 +25,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
@@ -55,6 +57,7 @@ final class TestCluster implements AutoCloseable {
     volatile SegmentedLog log;
     volatile FailPoint failPoint = FailPoint.NONE;
     final BlockingFailPoint hang = new BlockingFailPoint();
+    final ExecutorService network = Executors.newSingleThreadExecutor(Thread.ofPlatform().name("network").daemon().factory());
     private int starts;
 
     Member(long id, Membership start) {
@@ -82,7 +85,7 @@ final class TestCluster implements AutoCloseable {
               }
             };
         RaftConfig config = new RaftConfig(id, ELECTION_TICKS, 1, 1 << 20, 16 << 20, 512, 256 << 20, 16 << 20);
-        node = RaftDriver.open(config, driverOptions, log, store.durable.meta(), machine, messages -> carry(this, messages), time, jitter::nextInt, failPoint);
+        node = RaftDriver.open(config, driverOptions, log, store.durable.meta(), machine, messages -> carry(this, messages), network, time, jitter::nextInt, failPoint);
         node.start();
       } catch (IOException e) {
         throw new UncheckedIOException(e);
@@ -272,5 +275,6 @@ final class TestCluster implements AutoCloseable {
   public void close() {
     members.values().forEach(m -> m.hang.release());
     members.values().stream().filter(m -> m.node != null).forEach(m -> m.node.close());
+    members.values().forEach(m -> m.network.shutdown());
   }
 }
