@@ -3,6 +3,7 @@ package io.kvorum.mvcc;
 import static io.kvorum.mvcc.MemoryReads.byteAt;
 
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 
 /**
  * The encoding of {@code mvccpb.KeyValue} by hand, byte for byte protobuf's canonical one: fields ascending, zero values omitted. Field numbers: key 1,
@@ -20,8 +21,13 @@ public final class KeyValueCodec {
 
   /** Encodes a live pair. A negative lease takes ten bytes, as in protobuf. */
   public static byte[] put(byte[] key, long createRevision, long modRevision, long version, byte[] value, long lease) {
-    byte[] out = new byte[putSize(key.length, createRevision, modRevision, version, value.length, lease)];
-    int at = writeBytes(out, 0, KEY_TAG, key);
+    return put(key, createRevision, modRevision, version, ByteBuffer.wrap(value), lease);
+  }
+
+  /** The same with the remaining bytes of a buffer as the value. */
+  public static byte[] put(byte[] key, long createRevision, long modRevision, long version, ByteBuffer value, long lease) {
+    byte[] out = new byte[putSize(key.length, createRevision, modRevision, version, value.remaining(), lease)];
+    int at = writeBytes(out, 0, KEY_TAG, ByteBuffer.wrap(key));
     at = writeNumber(out, at, CREATE_TAG, createRevision);
     at = writeNumber(out, at, MOD_TAG, modRevision);
     at = writeNumber(out, at, VERSION_TAG, version);
@@ -38,7 +44,7 @@ public final class KeyValueCodec {
   /** Encodes a deletion: key and mod_revision only. */
   public static byte[] tombstone(byte[] key, long modRevision) {
     byte[] out = new byte[bytesSize(key.length) + numberSize(modRevision)];
-    int at = writeBytes(out, 0, KEY_TAG, key);
+    int at = writeBytes(out, 0, KEY_TAG, ByteBuffer.wrap(key));
     writeNumber(out, at, MOD_TAG, modRevision);
     return out;
   }
@@ -108,14 +114,14 @@ public final class KeyValueCodec {
     return writeVarint(out, at + 1, value);
   }
 
-  private static int writeBytes(byte[] out, int at, int tag, byte[] value) {
-    if (value.length == 0) {
+  private static int writeBytes(byte[] out, int at, int tag, ByteBuffer value) {
+    if (!value.hasRemaining()) {
       return at;
     }
     out[at] = (byte) tag;
-    int position = writeVarint(out, at + 1, value.length);
-    System.arraycopy(value, 0, out, position, value.length);
-    return position + value.length;
+    int position = writeVarint(out, at + 1, value.remaining());
+    value.get(value.position(), out, position, value.remaining());
+    return position + value.remaining();
   }
 
   /** One pass over an encoding. */

@@ -1,5 +1,6 @@
 package io.kvorum.mvcc;
 
+import java.nio.ByteBuffer;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.Consumer;
@@ -16,7 +17,12 @@ public interface WriteTxn {
   boolean changed();
 
   /** Puts a pair. The previous live record is available by {@link #get} before the call. */
-  Change put(byte[] key, byte[] value, long lease);
+  default Change put(byte[] key, byte[] value, long lease) {
+    return putValue(key, ByteBuffer.wrap(value == null ? new byte[0] : value), lease);
+  }
+
+  /** As {@link #put}, with the remaining bytes of a buffer, which stays unchanged. */
+  Change putValue(byte[] key, ByteBuffer value, long lease);
 
   /**
    * Deletes the live keys of a range in key order, with one tombstone each.

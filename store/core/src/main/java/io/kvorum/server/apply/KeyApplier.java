@@ -16,6 +16,7 @@ import io.kvorum.protocol.etcdserverpb.ResponseOp;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.protocol.internal.PutWithLease;
 import io.kvorum.protocol.v1.PutWithLeaseResponse;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 
@@ -146,7 +147,7 @@ final class KeyApplier {
     boolean keeps = request.getIgnoreValue() || request.getIgnoreLease();
     boolean tells = request.getPrevKv() && draft.wanted();
     PutResponse.Builder response = draft.wanted() ? PutResponse.newBuilder() : null;
-    byte[] value = request.getValue().toByteArray();
+    ByteBuffer value = request.getValue().asReadOnlyByteBuffer();
     long lease = request.getLease();
     if (keeps || tells) {
       Record previous = txn.get(key);
@@ -155,12 +156,12 @@ final class KeyApplier {
       }
       if (keeps) {
         Record kept = previous != null ? previous : asBefore(txn, key, before);
-        value = request.getIgnoreValue() ? kept.value() : value;
+        value = request.getIgnoreValue() ? ByteBuffer.wrap(kept.value()) : value;
         lease = request.getIgnoreLease() ? kept.lease() : lease;
       }
     }
-    txn.put(key, value, lease);
-    meter.put(key.length + value.length);
+    txn.putValue(key, value, lease);
+    meter.put(key.length + value.remaining());
     return draft.wanted() ? response.setHeader(header(txn.revision())).build() : null;
   }
 

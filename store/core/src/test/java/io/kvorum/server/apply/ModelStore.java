@@ -13,6 +13,7 @@ import io.kvorum.mvcc.RevisionException;
 import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.SnapshotFiles;
 import io.kvorum.mvcc.WriteTxn;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -233,7 +234,9 @@ public final class ModelStore implements MvccStore {
     }
 
     @Override
-    public Change put(byte[] key, byte[] value, long lease) {
+    public Change putValue(byte[] key, ByteBuffer buffer, long lease) {
+      byte[] value = new byte[buffer.remaining()];
+      buffer.duplicate().get(value);
       synchronized (ModelStore.this) {
         ModelRecord previous = newestAt(key, before + 1);
         long create = previous == null ? before + 1 : previous.createRevision();

@@ -11,6 +11,7 @@ import io.kvorum.mvcc.index.KeyIndex;
 import io.kvorum.mvcc.index.RevisionCursor;
 import io.kvorum.mvcc.index.Scan;
 import io.kvorum.mvcc.segment.Prefetcher;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -70,12 +71,11 @@ final class Transaction implements WriteTxn {
   }
 
   @Override
-  public Change put(byte[] key, byte[] value, long lease) {
+  public Change putValue(byte[] key, ByteBuffer value, long lease) {
     checkOwn();
     if (key.length == 0) {
       throw new IllegalArgumentException("empty key");
     }
-    byte[] stored = value == null ? NO_VALUE : value;
     long main = base + 1;
     long createRevision = main;
     long version = 1;
@@ -86,7 +86,7 @@ final class Transaction implements WriteTxn {
       version = previous.version() + 1;
       previousLease = previous.lease();
     }
-    byte[] encoded = KeyValueCodec.put(key, createRevision, main, version, stored, lease);
+    byte[] encoded = KeyValueCodec.put(key, createRevision, main, version, value, lease);
     return append(new Change(false, key, main, changes, encoded, createRevision, version, lease, previousLease));
   }
 
