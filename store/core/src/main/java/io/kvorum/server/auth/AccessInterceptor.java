@@ -16,16 +16,14 @@ import io.kvorum.client.Headers;
 import io.kvorum.client.x509.SubjectNames;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.LinearizableReads;
+import io.kvorum.server.front.CallOrigin;
 import java.nio.charset.StandardCharsets;
-import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
-import javax.net.ssl.SSLPeerUnverifiedException;
-import javax.net.ssl.SSLSession;
 
 /**
  * Puts the credentials of each call into its context, and refuses at once what no service looks at more closely: any method that is not named here takes the root
@@ -179,19 +177,8 @@ public final class AccessInterceptor implements ServerInterceptor {
 
   /** Null without a verified client certificate, or when it carries no name. */
   static String commonName(ServerCall<?, ?> call) {
-    SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
-    if (session == null) {
-      return null;
-    }
-    try {
-      if (!(session.getPeerCertificates()[0] instanceof X509Certificate certificate)) {
-        return null;
-      }
-      String name = SubjectNames.commonName(certificate);
-      return name.isEmpty() ? null : name;
-    } catch (SSLPeerUnverifiedException none) {
-      return null;
-    }
+    String name = call.getAttributes().get(CallOrigin.COMMON_NAME);
+    return name == null || name.isEmpty() ? null : name;
   }
 
   /** Null when the subject has none. */

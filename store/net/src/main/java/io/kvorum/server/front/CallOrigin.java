@@ -1,16 +1,19 @@
 package io.kvorum.server.front;
 
 import com.google.common.net.InetAddresses;
+import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.inprocess.InProcessSocketAddress;
+import io.kvorum.client.x509.SubjectNames;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
+import java.util.Optional;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
@@ -27,6 +30,9 @@ import javax.net.ssl.SSLSession;
 public record CallOrigin(String protocol, String address, String partOf, String certificate) {
   /** The origin of a call that this process makes for no client. */
   public static final CallOrigin NONE = new CallOrigin("", "", "", "");
+
+  /** The CN of a connection's verified client certificate, or empty. Plaintext has none. */
+  public static final Attributes.Key<String> COMMON_NAME = Attributes.Key.create("kvorum-cn");
 
   /** The gateway never copies a binary header from an HTTP request. */
   private static final Metadata.Key<byte[]> KEY =
@@ -76,13 +82,21 @@ public record CallOrigin(String protocol, String address, String partOf, String 
     };
   }
 
+  static String commonName(SSLSession session) {
+    return certificate(session).map(SubjectNames::commonName).orElse("");
+  }
+
   private static String subject(SSLSession session) {
+    return certificate(session).map(leaf -> leaf.getSubjectX500Principal().getName()).orElse("");
+  }
+
+  private static Optional<X509Certificate> certificate(SSLSession session) {
     try {
       return session != null && session.getPeerCertificates()[0] instanceof X509Certificate leaf
-          ? leaf.getSubjectX500Principal().getName()
-          : "";
+          ? Optional.of(leaf)
+          : Optional.empty();
     } catch (SSLPeerUnverifiedException noCertificate) {
-      return "";
+      return Optional.empty();
     }
   }
 }

@@ -204,6 +204,8 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
       }
       if (secured != null) {
         attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, secured.engine().getSession());
+        attributes.set(CallOrigin.COMMON_NAME, CallOrigin.commonName(secured.engine().getSession()));
+        context.channel().config().setAllocator(new SmallBuffers(context.alloc()));
       }
       InboundBudget requests = inbound == null ? null : inbound.forConnection(context.channel());
       if (inbound != null) {
@@ -218,6 +220,7 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
       }
       Http2HeaderLimits.install(grpc, headers);
       context.pipeline().addAfter(context.name(), null, InternalProtocolNegotiators.grpcNegotiationHandler(grpc));
+      context.pipeline().addAfter(context.name(), null, new FlushFilter(System::nanoTime));
       context.fireUserEventTriggered(InternalProtocolNegotiationEvent.withAttributes(negotiation, attributes.build()));
       context.pipeline().remove(this);
     }
