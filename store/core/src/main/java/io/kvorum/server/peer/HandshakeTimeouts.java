@@ -3,6 +3,7 @@ package io.kvorum.server.peer;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
+import io.kvorum.server.front.ExtensionFrames;
 import io.kvorum.server.tls.HandshakeErrors;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandler;
@@ -37,6 +38,7 @@ final class HandshakeTimeouts implements InternalProtocolNegotiator.ProtocolNego
 
   private final InternalProtocolNegotiator.ProtocolNegotiator inner;
   private final Consumer<String> failed;
+  private final Consumer<ExtensionFrames> offered;
   private final boolean secure;
   private long timeoutMillis;
 
@@ -44,8 +46,14 @@ final class HandshakeTimeouts implements InternalProtocolNegotiator.ProtocolNego
    * @param tls null for plaintext
    * @param failed receives the reason, once for each connection that fails
    * @param timeoutMillis the timeout for each handshake of the first connection
+   * @param offered receives each offer of the server
    */
-  HandshakeTimeouts(SslContext tls, Consumer<String> failed, long timeoutMillis) {
+  HandshakeTimeouts(
+      SslContext tls,
+      Consumer<String> failed,
+      long timeoutMillis,
+      Consumer<ExtensionFrames> offered) {
+    this.offered = offered;
     this.timeoutMillis = timeoutMillis;
     this.inner =
         tls == null
@@ -73,6 +81,7 @@ final class HandshakeTimeouts implements InternalProtocolNegotiator.ProtocolNego
                 super.onSettingsRead(context, settings);
               }
             });
+    ExtensionFrames.onOffer(grpc, offered);
     return watch;
   }
 

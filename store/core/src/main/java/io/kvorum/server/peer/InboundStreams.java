@@ -1,5 +1,6 @@
 package io.kvorum.server.peer;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -11,7 +12,9 @@ import io.kvorum.raft.node.RaftNode;
 import io.kvorum.server.cluster.ClusterView;
 import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.cluster.Members;
+import io.kvorum.server.front.ExtensionFrames;
 import io.kvorum.server.logging.Log;
+import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -31,11 +34,15 @@ final class InboundStreams implements Members.Listener {
     this.transport = transport;
   }
 
-  Stream open(long from, StreamObserver<StreamEnd> out) {
+  /** @param frames null if the connection has none */
+  Stream open(long from, StreamObserver<StreamEnd> out, ExtensionFrames frames) {
     Stream stream = new Stream(from, (ServerCallStreamObserver<StreamEnd>) out);
     newest.put(from, stream);
     stream.out.setOnCancelHandler(stream::ended);
     stream.out.setOnReadyHandler(() -> stream.readyListener.run());
+    if (frames != null) {
+      frames.offer(PeerService.MESSAGE_BYTES_MAX, stream::onFrames);
+    }
     // Tells the other side that it was accepted.
     out.onNext(StreamEnd.getDefaultInstance());
     return stream;
@@ -83,7 +90,7 @@ final class InboundStreams implements Members.Listener {
     private final ServerCallStreamObserver<StreamEnd> out;
     private final PeerMeter.Peer counts;
     private volatile Runnable readyListener = () -> {};
-    private boolean closed;
+    private volatile boolean closed;
 
     Stream(long from, ServerCallStreamObserver<StreamEnd> out) {
       this.from = from;
@@ -94,6 +101,13 @@ final class InboundStreams implements Members.Listener {
     @Override
     public void onNext(RaftMessages batch) {
       deliver(batch, from, node, transport);
+    }
+
+    /** Frames count only while the stream lasts for which their sender was admitted. */
+    private void onFrames(ByteBuffer batch) throws InvalidProtocolBufferException {
+      if (!closed && !out.isCancelled()) {
+        onNext(RaftMessages.parseFrom(batch));
+      }
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.kvorum.client.Address;
 import io.kvorum.server.cluster.PeerUrls;
 import io.kvorum.server.config.Urls;
 import io.kvorum.server.front.EventLoops;
+import io.kvorum.server.front.ExtensionFrames;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
@@ -51,7 +52,7 @@ public final class NettyPeerChannels implements PeerChannels {
   }
 
   @Override
-  public ManagedChannel open(PeerUrls.Endpoint endpoint, Consumer<String> failed, long patienceMillis) {
+  public ManagedChannel open(PeerUrls.Endpoint endpoint, Consumer<String> failed, long patienceMillis, Consumer<ExtensionFrames> offered) {
     if (endpoint.isTls() && tls == null) {
       throw new IllegalArgumentException("cannot dial " + endpoint);
     }
@@ -76,7 +77,7 @@ public final class NettyPeerChannels implements PeerChannels {
             }
           });
     }
-    InternalNettyChannelBuilder.setProtocolNegotiatorFactory(builder, () -> new HandshakeTimeouts(endpoint.isTls() ? tls : null, failed, patienceMillis));
+    InternalNettyChannelBuilder.setProtocolNegotiatorFactory(builder, () -> new HandshakeTimeouts(endpoint.isTls() ? tls : null, failed, patienceMillis, offered));
     return builder.build();
   }
 

@@ -10,6 +10,7 @@ import io.grpc.Status;
 import io.kvorum.protocol.internal.PeerGrpc;
 import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.cluster.Members;
+import io.kvorum.server.front.ExtensionFrames;
 import io.kvorum.server.logging.Log;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -29,6 +30,9 @@ final class PeerGate implements ServerInterceptor {
 
   /** Whether the caller offers a {@link ReturnPath}; earlier releases do not. */
   static final Context.Key<Boolean> RETURN_PATH = Context.key("kvorum-return-path");
+
+  /** Of the caller's connection; null on a server other than Kvorum's ports. */
+  static final Context.Key<ExtensionFrames> FRAMES = Context.key("kvorum-frames");
 
   private static final Log LOG = Log.of(PeerGate.class);
   private static final int URLS_MAX = 16;
@@ -85,7 +89,9 @@ final class PeerGate implements ServerInterceptor {
       return refuse(call, Status.FAILED_PRECONDITION.withDescription(PeerIdentity.MEMBER_MISMATCH));
     }
     introduce.accept(from, urls(headers.get(PeerIdentity.URLS)));
-    return Contexts.interceptCall(Context.current().withValues(CALLER, from, RETURN_PATH, headers.containsKey(PeerIdentity.RETURN_PATH)), call, headers, next);
+    Context context =
+        Context.current().withValues(CALLER, from, RETURN_PATH, headers.containsKey(PeerIdentity.RETURN_PATH), FRAMES, call.getAttributes().get(ExtensionFrames.KEY));
+    return Contexts.interceptCall(context, call, headers, next);
   }
 
   /** A refused peer calls every second, but each refusal is logged only once a minute. */

@@ -16,6 +16,7 @@ import io.kvorum.protocol.internal.StreamEnd;
 import io.kvorum.raft.Message;
 import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.cluster.PeerUrls;
+import io.kvorum.server.front.ExtensionFrames;
 import io.kvorum.server.logging.Log;
 import java.util.HashSet;
 import java.util.List;
@@ -187,7 +188,7 @@ final class PeerLink {
     if (channel == null) {
       try {
         failure = new AtomicReference<>();
-        channel = channels.open(target, failure::set);
+        channel = channels.open(target, failure::set, frames -> post(() -> offered(frames)));
       } catch (IllegalArgumentException e) {
         complain("cannot dial remote peer", e.getMessage());
         retryIn(REFUSED_MILLIS);
@@ -306,7 +307,7 @@ final class PeerLink {
 
   private void drain() {
     outbox.draining();
-    while (returning ? returnPath.isReady() : up && stream != null && stream.call.isReady()) {
+    while (returning ? returnPath.isReady() : up && stream != null && stream.isReady()) {
       List<Message> batch = outbox.take(BATCH_MESSAGES, BATCH_BYTES);
       if (batch.isEmpty()) {
         return;
@@ -319,8 +320,15 @@ final class PeerLink {
       if (returning) {
         returnPath.send(messages);
       } else {
-        stream.call.sendMessage(messages);
+        stream.send(messages);
       }
+    }
+  }
+
+  /** An offer comes just before the stream is accepted. One from a connection that was given up meanwhile is not ready. */
+  private void offered(ExtensionFrames frames) {
+    if (stream != null && !up && frames.isReady()) {
+      stream.frames = frames;
     }
   }
 
@@ -449,6 +457,9 @@ final class PeerLink {
   private final class Stream extends ClientCall.Listener<StreamEnd> {
     private final ClientCall<RaftMessages, StreamEnd> call;
 
+    /** Carries the messages in place of the call. Null behind an HTTP/2 proxy, and for a member before 0.5.0. */
+    private ExtensionFrames frames;
+
     Stream(ClientCall<RaftMessages, StreamEnd> call) {
       this.call = call;
     }
@@ -458,6 +469,18 @@ final class PeerLink {
       headers.put(PeerIdentity.RETURN_PATH, "true");
       call.start(this, headers);
       call.request(2);
+    }
+
+    boolean isReady() {
+      return frames == null ? call.isReady() : frames.isReady();
+    }
+
+    void send(RaftMessages messages) {
+      if (frames == null) {
+        call.sendMessage(messages);
+      } else {
+        frames.send(messages, this::onReady);
+      }
     }
 
     @Override

@@ -62,7 +62,7 @@ public final class PeerTransport implements Transport, Connectivity, Members.Lis
   /**
    * @param self this member
    * @param channels opens connections
-   * @param loop one thread, best that of the channels; not stopped by {@link #close}
+   * @param loop the one thread of the channels; not stopped by {@link #close}
    * @param removed called once, on that thread, when this member was removed from the cluster: it is to stop itself
    */
   public PeerTransport(PeerIdentity self, PeerChannels channels, ScheduledExecutorService loop, MessageGuard guard, Runnable removed) {

@@ -157,7 +157,7 @@ public final class SnapshotSender implements Consumer<Message>, AutoCloseable {
       return transfer(fetched.get(), message);
     }
     AtomicReference<String> connectFailure = new AtomicReference<>();
-    ManagedChannel channel = channels.open(endpoint, connectFailure::set, HandshakeTimeouts.SINGLE_CALL_MILLIS);
+    ManagedChannel channel = channels.open(endpoint, connectFailure::set, HandshakeTimeouts.SINGLE_CALL_MILLIS, frames -> {});
     try {
       if (connects(channel)) {
         var identified = ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(self.headers(message.to())));

@@ -89,7 +89,10 @@ class HandshakeTimeoutsTest {
             new OutgoingTls(settings, TlsFiles.open(settings)));
     ManagedChannel channel =
         channels.open(
-            PeerUrls.parse(scheme + "://127.0.0.1:" + port), failures::add, patienceMillis);
+            PeerUrls.parse(scheme + "://127.0.0.1:" + port),
+            failures::add,
+            patienceMillis,
+            _ -> {});
     try {
       channel.getState(true);
       return failures.poll(20, TimeUnit.SECONDS);

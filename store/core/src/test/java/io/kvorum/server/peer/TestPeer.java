@@ -2,7 +2,9 @@ package io.kvorum.server.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerStreamTracer;
 import io.grpc.netty.NettyServerBuilder;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.raft.Entry;
@@ -14,6 +16,9 @@ import io.kvorum.server.base.WorkProgress;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.Member;
 import io.kvorum.server.cluster.Members;
+import io.kvorum.server.front.EventLoops;
+import io.kvorum.server.front.GrpcPort;
+import io.kvorum.server.front.PortTls;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
@@ -43,10 +48,22 @@ final class TestPeer implements AutoCloseable {
   private final PeerIdentity identity;
   private final SnapshotReceiver receiver;
   private final SnapshotSender sender;
+  private final EventLoops ports;
   private Server server;
+  private GrpcPort grpcPort;
+
+  /** The gRPC messages of all streams of Raft messages to this member. */
+  final AtomicInteger grpcMessages = new AtomicInteger();
 
   TestPeer(long cluster, long id, int port, List<Member> members, MvccStore store, Path directory, FailPoint failPoint)
       throws IOException {
+    this(cluster, id, port, members, store, directory, failPoint, null);
+  }
+
+  /** @param ports the loops of a port as a member has it; null for a plain gRPC server, which offers no extension frames */
+  TestPeer(long cluster, long id, int port, List<Member> members, MvccStore store, Path directory, FailPoint failPoint, EventLoops ports)
+      throws IOException {
+    this.ports = ports;
     this.id = id;
     this.port = port;
     this.members = new Members(new Genesis(cluster, id, members, members));
@@ -70,15 +87,35 @@ final class TestPeer implements AutoCloseable {
 
   void serve() throws IOException {
     PeerService service = new PeerService(identity, members, transport, node, receiver, null, null, null, (chain, index) -> {});
+    if (ports != null) {
+      var bounds = new GrpcPort.Bounds(PeerService.MESSAGE_BYTES_MAX, 0, Integer.MAX_VALUE, 1_000, true, 0, 0, false);
+      grpcPort = GrpcPort.open(new InetSocketAddress("127.0.0.1", port), ports, List.of(service.definition()), List.of(), counter(), null, PortTls.NONE, bounds, null);
+      return;
+    }
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", port))
             .bossEventLoopGroup(loop)
             .workerEventLoopGroup(loop)
             .channelType(NioServerSocketChannel.class)
             .directExecutor()
+            .addStreamTracerFactory(counter())
             .addService(service.definition())
             .build()
             .start();
+  }
+
+  private ServerStreamTracer.Factory counter() {
+    return new ServerStreamTracer.Factory() {
+      @Override
+      public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+        return new ServerStreamTracer() {
+          @Override
+          public void inboundMessage(int number) {
+            grpcMessages.addAndGet(method.endsWith("/Messages") ? 1 : 0);
+          }
+        };
+      }
+    };
   }
 
   /** Open streams continue. */
@@ -87,6 +124,10 @@ final class TestPeer implements AutoCloseable {
   }
 
   void stopServing() throws InterruptedException {
+    if (grpcPort != null) {
+      grpcPort.close(0);
+      return;
+    }
     server.shutdownNow();
     assertThat(server.awaitTermination(30, TimeUnit.SECONDS)).isTrue();
   }
@@ -112,7 +153,11 @@ final class TestPeer implements AutoCloseable {
   public void close() {
     transport.close();
     sender.close();
-    server.shutdownNow();
+    if (grpcPort != null) {
+      grpcPort.close(0);
+    } else {
+      server.shutdownNow();
+    }
     if (receiver != null) {
       receiver.close();
     }

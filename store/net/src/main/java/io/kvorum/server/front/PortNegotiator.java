@@ -219,6 +219,7 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
         Http2Requests.install(grpc, allowed ? http : REFUSING, bounds.maxBodyBytes(), secured != null, answers, requests);
       }
       Http2HeaderLimits.install(grpc, headers);
+      attributes.set(ExtensionFrames.KEY, new ExtensionFrames(grpc, context.channel()));
       context.pipeline().addAfter(context.name(), null, InternalProtocolNegotiators.grpcNegotiationHandler(grpc));
       context.pipeline().addAfter(context.name(), null, new FlushFilter(System::nanoTime));
       context.fireUserEventTriggered(InternalProtocolNegotiationEvent.withAttributes(negotiation, attributes.build()));
