@@ -21,6 +21,7 @@
     <quarkus.native.march>x86-64-v3</quarkus.native.march>
     <kvorum.native.features>,-H:CPUFeatures=AES,-H:CPUFeatures=CLMUL,-Dkvorum.native.crc32c=true</kvorum.native.features>
     <quarkus.native.additional-build-args>-O${kvorum.native.optimize}${kvorum.native.features}</quarkus.native.additional-build-args>
+    <corretto.classifier>linux-x86_64</corretto.classifier>
     <kvorum.native.dist>${project.basedir}/../server/target/kvorum-native</kvorum.native.dist>
   </properties>
   <dependencies>
@@ -33,6 +34,13 @@
       <!-- Knows which of Netty's classes must not be initialized by the build. It changes Netty's allocator, so the JVM build does not have it. -->
       <groupId>io.quarkus</groupId>
       <artifactId>quarkus-netty</artifactId>
+    </dependency>
+    <dependency>
+      <!-- Corretto substitutes private methods of it, so run the static analysis and test an executable after an update. -->
+      <groupId>software.amazon.cryptools</groupId>
+      <artifactId>AmazonCorrettoCryptoProvider</artifactId>
+      <version>2.5.0</version>
+      <classifier>${corretto.classifier}</classifier>
     </dependency>
     <dependency>
       <groupId>org.graalvm.sdk</groupId>
@@ -97,6 +105,7 @@
       </activation>
       <properties>
         <quarkus.native.march>armv8.1-a</quarkus.native.march>
+        <corretto.classifier>linux-aarch_64</corretto.classifier>
         <kvorum.native.features>,-H:CPUFeatures=AES,-H:CPUFeatures=PMULL,-H:CPUFeatures=SHA2,-Dkvorum.native.crc32c=true</kvorum.native.features>
       </properties>
     </profile>
@@ -155,6 +164,11 @@
                     <unzip dest="${kvorum.native.dist}/lib">
                       <fileset dir="${project.build.directory}/kvorum-native-image-source-jar/lib" includes="*zstd-jni-*.jar"/>
                       <patternset includes="linux/${os.arch}/*.so"/>
+                      <mapper type="flatten"/>
+                    </unzip>
+                    <unzip dest="${kvorum.native.dist}/lib">
+                      <fileset dir="${project.build.directory}/kvorum-native-image-source-jar/lib" includes="*AmazonCorrettoCryptoProvider-*.jar"/>
+                      <patternset includes="**/*.so"/>
                       <mapper type="flatten"/>
                     </unzip>
                     <!-- Tells ./kvorum and ./dev which sources this was built from. -->

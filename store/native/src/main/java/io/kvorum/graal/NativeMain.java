@@ -4,6 +4,7 @@ import io.kvorum.server.process.Main;
 import io.quarkus.runtime.annotations.QuarkusMain;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.Security;
 import org.graalvm.nativeimage.ProcessProperties;
 import org.graalvm.nativeimage.RuntimeOptions;
 import org.graalvm.nativeimage.VMRuntime;
@@ -36,6 +37,7 @@ public final class NativeMain {
     // GraalVM leaves this call to programs that parse the runtime options themselves. Without it, a
     // client that disconnects kills the process with SIGPIPE.
     VMRuntime.initialize();
+    Security.insertProviderAt(new FastSignatures(Corretto::provider), 1);
     Main.main(args);
   }
 }
