@@ -1,0 +1,69 @@
+package io.kvorum.graal;
+
+import com.oracle.svm.core.annotate.Alias;
+import com.oracle.svm.core.annotate.Substitute;
+import com.oracle.svm.core.annotate.TargetClass;
+import org.graalvm.word.UnsignedWord;
+import org.graalvm.word.WordFactory;
+
+/**
+ * Replaces two rules of GraalVM's adaptive collection policy, so that full collections are rare and
+ * the heap stays small. No option sets them. The collector calls these methods, so they must not
+ * allocate. All members that are named here exist in both GraalVM 25.0.2 and 25.0.4.
+ */
+final class GenerationSizes {
+  private static final String PACKAGE = "com.oracle.svm.core.genscavenge.";
+
+  private GenerationSizes() {}
+
+  @TargetClass(className = PACKAGE + "AbstractCollectionPolicy")
+  static final class Sizes {
+    @Alias
+    native UnsignedWord getMaximumYoungGenerationSize();
+
+    @Alias
+    native UnsignedWord getOldGenerationCapacity();
+  }
+
+  @TargetClass(className = PACKAGE + "AdaptivePaddedAverage")
+  static final class Average {
+    @Alias
+    native double getPaddedAverage();
+  }
+
+  @TargetClass(className = PACKAGE + "AdaptiveCollectionPolicy")
+  static final class Policy {
+    @Alias long majorCount;
+    @Alias Average avgPromoted;
+
+    /**
+     * Keeps the initial tenuring threshold. The original lowers it to 1 whenever young collections
+     * cost more than full ones. Every request in progress is then promoted, and the old generation
+     * fills within seconds. This also replaces that generation's initial size of 96 MiB or more.
+     */
+    @Substitute
+    void computeSurvivorSpaceSizeAndThreshold(boolean overflowed, UnsignedWord limit) {
+      if (majorCount == 0) {
+        computeOldGenSpaceSize(
+            ((Sizes) (Object) this).getMaximumYoungGenerationSize().unsignedDivide(4));
+      }
+    }
+
+    /**
+     * Returns how much the old generation may grow after a full collection: about a quarter of its
+     * live data, and at least a quarter of the young generation. The expected promotion is added,
+     * as in the original. Without room for it, every later collection would be a full one.
+     */
+    @Substitute
+    UnsignedWord calculatedOldFreeSizeInBytes() {
+      Sizes sizes = (Sizes) (Object) this;
+      UnsignedWord least = sizes.getMaximumYoungGenerationSize().unsignedDivide(4);
+      UnsignedWord share = sizes.getOldGenerationCapacity().unsignedDivide(5);
+      return (share.aboveThan(least) ? share : least)
+          .add(WordFactory.unsigned((long) avgPromoted.getPaddedAverage()));
+    }
+
+    @Alias
+    native void computeOldGenSpaceSize(UnsignedWord live);
+  }
+}
