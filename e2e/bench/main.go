@@ -125,6 +125,9 @@ func dispatch(ctx context.Context, arguments []string) error {
 	if len(arguments) == 3 && arguments[0] == fairness.FloodCommand {
 		return fairness.Flood(ctx, arguments[1], arguments[2])
 	}
+	if len(arguments) == 2 && arguments[0] == compare.NoStoreCommand {
+		return compare.ServeNoStore(ctx, arguments[1])
+	}
 	if len(arguments) > 0 && arguments[0] == "manual" {
 		return writeManual(ctx, arguments[1:])
 	}

@@ -21,7 +21,7 @@ type comparison struct {
 }
 
 var parts = map[string]func(comparison){
-	"production": production, "setups": setups, "nodes": nodes, "api": api,
+	"speed": speed, "production": production, "setups": setups, "nodes": nodes, "api": api,
 	"cold": cold, "warm-up": warmUp, "warm": warm, "memory": memory, "restart": restart, "growth": growth,
 }
 
@@ -62,13 +62,13 @@ func (c comparison) plaintext(server measure.Server, members int) measure.Cluste
 
 // withTLS starts three members with mTLS on all ports, as Kubernetes runs its store.
 func (c comparison) withTLS(server measure.Server) measure.Cluster {
-	return c.StartCluster(server, 3, c.Certificates(), memberFlags...)
+	return c.StartCluster(server, 3, c.Certificates(measure.RSA), memberFlags...)
 }
 
 // withAuth also enables authentication. The user may not write all of the binary keys that etcd's benchmark puts.
 func (c comparison) withAuth(server measure.Server) measure.Cluster {
 	// The one login is part of a snapshot's time, which should not measure bcrypt.
-	cluster := c.StartCluster(server, 3, c.Certificates(), append(memberFlags, "--bcrypt-cost=4")...)
+	cluster := c.StartCluster(server, 3, c.Certificates(measure.RSA), append(memberFlags, "--bcrypt-cost=4")...)
 	cluster.EnableAuth("!", measure.CertificateUser)
 	return cluster
 }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"go.etcd.io/etcd/client/pkg/v3/transport"
@@ -87,11 +88,21 @@ func (t *Target) EnableAuth(from string, users ...string) {
 	Must(client.AuthEnable(ctx))
 }
 
-// Certificates returns a directory with a CA and one certificate for members and clients, both RSA 2048.
-func (s *Session) Certificates() string {
-	dir := filepath.Join(s.Work, "tls")
+// A KeyType has the arguments with which openssl creates a key.
+type KeyType string
+
+// RSA is what kubeadm issues, and ECDSA what the operator does.
+const (
+	RSA   KeyType = "rsa:2048"
+	ECDSA KeyType = "ec -pkeyopt ec_paramgen_curve:P-256"
+)
+
+// Certificates returns a directory with a CA and one certificate for members and clients.
+func (s *Session) Certificates(key KeyType) string {
+	newKey := strings.Fields(string(key))
+	dir := filepath.Join(s.Work, "tls-"+newKey[0])
 	if os.Mkdir(dir, 0o700) == nil {
-		request := []string{"openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2"}
+		request := slices.Concat([]string{"openssl", "req", "-x509", "-nodes", "-days", "2", "-newkey"}, newKey)
 		s.Exec(nil, append(request, "-subj", "/CN=ca", "-keyout", dir+"/ca.key", "-out", dir+"/ca.crt")...)
 		s.Exec(nil, append(request, "-subj", "/CN="+CertificateUser, "-keyout", dir+"/server.key.insecure", "-out", dir+"/server.crt",
 			"-CA", dir+"/ca.crt", "-CAkey", dir+"/ca.key", "-addext", "basicConstraints=CA:FALSE",

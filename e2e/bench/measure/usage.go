@@ -21,6 +21,8 @@ const ticksPerSecond = 100
 // Usage is the sum of all members. It needs Linux.
 type Usage struct {
 	CPUSeconds float64
+	// ContextSwitches leaves out the threads that have ended.
+	ContextSwitches float64
 	// WrittenMiB counts a whole folio, up to megabytes, for each block that is written. DiskWrittenMiB is exact.
 	WrittenMiB float64
 	// AnonymousMiB leaves out the mapped files, which ResidentMiB and PeakMiB include.
@@ -39,6 +41,10 @@ func (t *Target) Usage() (u Usage) {
 		u.ResidentMiB += NumberAfter(status, "VmRSS:") / 1024
 		u.PeakMiB += NumberAfter(status, "VmHWM:") / 1024
 		u.Threads += NumberAfter(status, "Threads:")
+		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid))
+		for _, thread := range threads {
+			u.ContextSwitches += sumOfFields(read("%s", thread), 2)
+		}
 	}
 	// The times of the process are followed by those of its children.
 	own := read("/proc/self/stat")
@@ -54,6 +60,7 @@ func (t *Target) Using(work func()) Usage {
 	work()
 	u := t.Usage()
 	u.CPUSeconds -= before.CPUSeconds
+	u.ContextSwitches = max(0, u.ContextSwitches-before.ContextSwitches)
 	u.WrittenMiB -= before.WrittenMiB
 	u.LoadSeconds -= before.LoadSeconds
 	u.MachineSeconds -= before.MachineSeconds

@@ -26,12 +26,17 @@ const (
 	removalLimit     = 5 * time.Minute
 	registrars       = 64
 	changesPerSecond = 50
+
+	defaultConnections = 500
+	defaultServices    = 5
+	defaultPhase       = 30 * time.Second
 )
 
 type options struct {
 	instances, connections, services int
 	sidecars                         bool
 	phase                            time.Duration
+	prefix                           string
 }
 
 // A run is one turn of one server.
@@ -58,28 +63,37 @@ func Command(flags *flag.FlagSet) func(*measure.Session) {
 	var o options
 	chosen := measure.Choice(flags, "steps", "the steps after the registration", stepNames, stepNames)
 	flags.IntVar(&o.instances, "instances", 30_000, "the number of instances, each with its own lease")
-	flags.IntVar(&o.connections, "connections", 500, "the number of connections that share the instances")
-	flags.IntVar(&o.services, "services", 5, "the number of services that each connection watches")
+	flags.IntVar(&o.connections, "connections", defaultConnections, "the number of connections that share the instances")
+	flags.IntVar(&o.services, "services", defaultServices, "the number of services that each connection watches")
 	flags.BoolVar(&o.sidecars, "sidecars", false, "give each instance its own connection, on which it also watches its entry, as an agent does")
-	flags.DurationVar(&o.phase, "phase", 30*time.Second, "how long the steps renew and change measure")
+	flags.DurationVar(&o.phase, "phase", defaultPhase, "how long the steps renew and change measure")
 	return func(s *measure.Session) {
 		measure.Require(o.connections > 0 && o.instances >= instancesPerService && (o.sidecars || o.instances >= o.connections) && o.phase > 0,
 			"there must be at least %d -instances, one for each of the -connections, and a -phase above 0", instancesPerService)
-		o.instances, o.connections, o.phase = max(s.Size(o.instances), instancesPerService), s.Size(o.connections), s.Period(o.phase)
-		if o.sidecars {
-			o.connections = o.instances
-		}
-		s.TakeTurns(func(server measure.Server) {
-			r := &run{options: o, cluster: s.StartCluster(server, 3, ""), began: time.Now(), all: make([]instance, o.instances)}
-			if err := s.Try(func() { r.measure(*chosen) }); err != nil {
-				// That the other servers are overloaded is a result too.
-				measure.Check(s.Ctx.Err())
-				measure.Require(server.IsEtcd() || server.Name == report.Old, "%w\n%s", err, r.cluster.Members[0].Tail())
-				fmt.Fprintf(os.Stderr, "bench: %s: %v\n", server.Name, err)
-			}
-		})
+		s.TakeTurns(func(server measure.Server) { o.turn(s, server, *chosen) })
 	}
 }
+
+// NoteWatchDelay runs only the step change on one server. The labels of its figures begin with a prefix.
+func NoteWatchDelay(s *measure.Session, server measure.Server, prefix string, instances int) {
+	options{instances: instances, connections: defaultConnections, services: defaultServices, phase: defaultPhase, prefix: prefix}.turn(s, server, []string{"change"})
+}
+
+func (o options) turn(s *measure.Session, server measure.Server, chosen []string) {
+	o.instances, o.connections, o.phase = max(s.Size(o.instances), instancesPerService), s.Size(o.connections), s.Period(o.phase)
+	if o.sidecars {
+		o.connections = o.instances
+	}
+	r := &run{options: o, cluster: s.StartCluster(server, 3, ""), began: time.Now(), all: make([]instance, o.instances)}
+	if err := s.Try(func() { r.measure(chosen) }); err != nil {
+		// That the other servers are overloaded is a result too.
+		measure.Check(s.Ctx.Err())
+		measure.Require(server.IsEtcd() || server.Name == report.Old, "%w\n%s", err, r.cluster.Members[0].Tail())
+		fmt.Fprintf(os.Stderr, "bench: %s: %v\n", server.Name, err)
+	}
+}
+
+func (r *run) note(label string, value float64) { r.cluster.Note(r.prefix+label, value) }
 
 func (r *run) now() time.Duration { return time.Since(r.began) }
 
@@ -122,7 +136,7 @@ func (r *run) register() {
 		r.all[number].number = number
 		r.clientOf(number).own = append(r.clientOf(number).own, &r.all[number])
 	}
-	r.cluster.Note("Registrations, /s", r.cluster.Run(measure.Load{Workers: registrars, Count: r.instances}, func(c measure.Call) error {
+	r.note("Registrations, /s", r.cluster.Run(measure.Load{Workers: registrars, Count: r.instances}, func(c measure.Call) error {
 		if c.Number < r.connections {
 			go r.clients[c.Number].keep(r.ctx)
 		}
@@ -137,9 +151,9 @@ func (r *run) clientOf(instance int) *connection { return r.clients[instance%r.c
 func (r *run) renewOnly() {
 	before := r.renewals.Load()
 	cores := r.cluster.Cores(func() { r.pause(r.phase) })
-	r.cluster.Note("Renewals, /s", float64(r.renewals.Load()-before)/r.phase.Seconds())
-	r.cluster.Note("CPU for the renewals, cores", cores)
-	r.cluster.Note("Anonymous memory, MiB", r.cluster.Usage().AnonymousMiB)
+	r.note("Renewals, /s", float64(r.renewals.Load()-before)/r.phase.Seconds())
+	r.note("CPU for the renewals, cores", cores)
+	r.note("Anonymous memory, MiB", r.cluster.Usage().AnonymousMiB)
 }
 
 // change counts each delay from the time at which its change was due.
@@ -153,9 +167,10 @@ func (r *run) change() {
 	})
 	r.pause(time.Second)
 	delays := r.delays.Result(r.phase).Millis
-	r.cluster.Note("p50 until a watcher sees a change, ms", delays[50])
-	r.cluster.Note("p99 until a watcher sees a change, ms", delays[99])
-	r.cluster.Note("CPU for the renewals and these changes, cores", cores)
+	r.note("p50 until a watcher sees a change, ms", delays[50])
+	r.note("p99 until a watcher sees a change, ms", delays[99])
+	r.note("CPU for the renewals and these changes, cores", cores)
+	r.note("Anonymous memory after the changes, MiB", r.cluster.Usage().AnonymousMiB)
 }
 
 // stop ends the renewals of every third instance, beginning with the given one.
@@ -187,7 +202,7 @@ func (r *run) die() {
 	for _, i := range dead {
 		latest = max(latest, time.Duration(i.removed.Load()-i.confirmed.Load())-ttl)
 	}
-	r.cluster.Note("A third of the instances die: longest delay of a removal after the TTL, s", latest.Seconds())
+	r.note("A third of the instances die: longest delay of a removal after the TTL, s", latest.Seconds())
 }
 
 // failOver lets another third die together with the leader, so that the next leader gives all of them the same deadline.
@@ -196,7 +211,7 @@ func (r *run) failOver() {
 	measure.Require(leader != r.observed, "an election has made %s the leader", leader.Name)
 	dead, killed := r.stop(1), r.now()
 	leader.Kill()
-	r.cluster.Note("A third of the instances and the leader die: longest delay of a removal after the TTL, s", (r.awaitRemovals(dead) - killed - ttl).Seconds())
+	r.note("A third of the instances and the leader die: longest delay of a removal after the TTL, s", (r.awaitRemovals(dead) - killed - ttl).Seconds())
 	r.pause(r.cluster.Period(renewalInterval))
 }
 
@@ -213,6 +228,6 @@ func (r *run) checkRemovals() {
 			}
 		}
 	}
-	r.cluster.Note("Live instances that lost their lease", float64(alive))
+	r.note("Live instances that lost their lease", float64(alive))
 	measure.Require(early == 0, "%d instances were removed less than a TTL after a confirmed renewal", early)
 }

@@ -12,10 +12,10 @@ import (
 
 const (
 	chartWidth = 1000
-	legend     = "; orange: etcd, blue: JVM, green: native, grey: older build"
+	legend     = "; orange: etcd, blue: JVM, green: native, grey: older build, black: no store"
 )
 
-var colors = map[string]string{Kvorum: "#2563eb", Native: "#059669", Old: "#94a3b8", Etcd: "#d97706"}
+var colors = map[string]string{Kvorum: "#2563eb", Native: "#059669", Old: "#94a3b8", Etcd: "#d97706", NoStore: "#0f172a"}
 
 // A Curve is a measure over time or size. Its chart joins the medians of each server's points with the same X.
 type Curve struct {

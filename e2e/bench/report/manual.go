@@ -26,7 +26,7 @@ type Block struct {
 
 var (
 	blockPattern = regexp.MustCompile(`(?m)^<!-- bench: (.+) -->\n(?:((?:\|.*\n){3,})|!\[.*\]\((.+)\)\n)`)
-	serverOfHead = map[string]string{"etcd": Etcd, "JVM": Kvorum, "Native": Native}
+	serverOfHead = map[string]string{"etcd": Etcd, "JVM": Kvorum, "Native": Native, "No store": NoStore}
 )
 
 // Blocks finds the blocks of a page.

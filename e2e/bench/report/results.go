@@ -14,6 +14,8 @@ const (
 	Old    = "Old"
 	Kvorum = "Kvorum"
 	Native = "Native"
+	// NoStore answers at once, and is the upper limit of a machine.
+	NoStore = "No store"
 )
 
 // A Row holds each server's values of all rounds. Its label ends with the unit, and a higher value is better only for "/s".
