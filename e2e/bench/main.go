@@ -108,7 +108,7 @@ func (o *options) parse(arguments []string) (func(*measure.Session), error) {
 }
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
+	ctx, stop := signal.NotifyContext(untilOutputCloses(context.Background()), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	err := dispatch(ctx, os.Args[1:])
 	if err != nil && ctx.Err() != nil {
 		// The other errors only follow from the signal.
