@@ -5,6 +5,7 @@ import com.oracle.svm.core.annotate.Alias;
 import com.oracle.svm.core.annotate.Substitute;
 import com.oracle.svm.core.annotate.TargetClass;
 import io.kvorum.server.logging.Log;
+import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.Provider;
@@ -15,6 +16,8 @@ import java.util.Optional;
  * loaded from the directory {@code lib} at its first use. Without it, the JDK does the work.
  */
 final class Corretto {
+  static final String LIBRARY = "libamazonCorrettoCryptoProvider.so";
+
   private static final String PACKAGE = "com.amazon.corretto.crypto.provider.";
 
   private Corretto() {}
@@ -29,15 +32,16 @@ final class Corretto {
     private static Optional<Provider> load() {
       // The executable does not contain a copy of 9 MB that it could unpack.
       System.setProperty(PACKAGE + "useExternalLib", "true");
-      if (AmazonCorrettoCryptoProvider.INSTANCE.getLoadingError() == null) {
+      if (SharedLibrary.isComplete(Path.of(System.getProperty("java.library.path"), LIBRARY))
+          && AmazonCorrettoCryptoProvider.INSTANCE.getLoadingError() == null) {
         return Optional.of(AmazonCorrettoCryptoProvider.INSTANCE);
       }
       Log.of(Corretto.class)
           .info(
-              "TLS handshakes and hashes are slower, because a library could not be loaded; keep"
-                  + " the directory lib beside the executable's directory bin",
+              "TLS handshakes and hashes are slower, because a library is missing or damaged; put"
+                  + " the release's directory lib beside the executable's directory bin",
               "library",
-              "libamazonCorrettoCryptoProvider.so");
+              LIBRARY);
       return Optional.empty();
     }
   }
