@@ -52,7 +52,8 @@ final class GenerationSizes {
     /**
      * Returns how much the old generation may grow after a full collection: about a quarter of its
      * live data, and at least a quarter of the young generation. The expected promotion is added,
-     * as in the original. Without room for it, every later collection would be a full one.
+     * as in the original. Without room for it, a burst would cause one full collection after
+     * another.
      */
     @Substitute
     UnsignedWord calculatedOldFreeSizeInBytes() {
