@@ -25,7 +25,7 @@ public final class Budget {
   }
 
   /**
-   * Keeps a majority of the voters; learners do not count. One voter has no budget: it would only block the drain of its node.
+   * Keeps a majority of the voters. One voter has no budget: it would only block the drain of its node.
    *
    * @param voters as {@link #voters} counts them
    */

@@ -536,6 +536,8 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
     claims.remove(member);
     members.remove(member);
     store.undoRestore.getOrDefault(member, () -> {}).run();
+    // Without one of its members, the old cluster cannot come back.
+    store.undoRestore = Map.of();
   }
 
   @Override

@@ -31,6 +31,12 @@ class RandomHistoriesTest {
     LongStream.of(53, 177, 220, 896).forEach(RandomHistoriesTest::run);
   }
 
+  /** In this history, a restored member is replaced long after the restore has succeeded. */
+  @Test
+  void replacingTheRestoredMemberKeepsTheRestoredCluster() {
+    run(207565141);
+  }
+
   private static History run(long seed) {
     History history = new History(seed);
     try {
