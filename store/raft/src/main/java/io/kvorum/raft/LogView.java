@@ -21,13 +21,16 @@ public interface LogView {
   long term(long index);
 
   /**
-   * Entries {@code [from, to)}, cut so that their sizes add up to at most {@code maxBytes}, but always at least one.
+   * Entries {@code [from, to)}, cut so that their sizes add up to at most {@code maxBytes}, but at least one. Only a {@link NonBlockingLog} may return none.
    *
    * @throws CompactedException if {@code from < firstIndex}
    * @throws DamagedException if the first one cannot be read back from the disk as it was written; the list ends before any later such entry
    * @throws IndexOutOfBoundsException if {@code to > lastIndex + 1}
    */
   List<Entry> entries(long from, long to, long maxBytes);
+
+  /** As {@link #entries}, but returns an empty list if the first entry would have to be read from the disk. */
+  List<Entry> entriesInMemory(long from, long to, long maxBytes);
 
   /** The term of which acknowledged entries beyond {@link #lastIndex} may have been lost without a trace, or 0. */
   default long lostTerm() {

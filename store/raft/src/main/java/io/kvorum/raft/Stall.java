@@ -10,6 +10,7 @@ public record Stall(Operation operation, long millis) {
   public enum Operation {
     WAL_SYNC("a write or fsync of the WAL", 1),
     COMMIT_MARK("a write of the commit mark in the WAL directory", 1),
+    WAL_READ("a read of the WAL", 5),
     CHECKPOINT("a checkpoint", 3),
     APPLY("applying committed entries", 5),
     INSTALL("installing a snapshot", 5);

@@ -7,7 +7,9 @@ import io.kvorum.raft.Message;
 import io.kvorum.raft.Role;
 import io.kvorum.raft.SnapshotMeta;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
@@ -44,6 +46,9 @@ final class EntryRepair {
 
   /** The last sender of any message. The entry that added it to the cluster may be missing. */
   private long lastSender;
+
+  /** Each peer's last request, while its entries are being read from the disk. */
+  private final Map<Long, Message> waitingRequests = new TreeMap<>();
 
   EntryRepair(Parts parts) {
     this.parts = parts;
@@ -104,10 +109,18 @@ final class EntryRepair {
       return;
     }
     boolean held = m.index() >= log.firstIndex() && m.index() <= log.lastIndex();
-    List<Entry> entries =
-        held && parts.rules.isSameEntry(log.term(m.index()), m.logTerm())
-            ? read(m.index(), parts.config.maxMessageBytes())
-            : List.of();
+    List<Entry> entries = List.of();
+    if (held && parts.rules.isSameEntry(log.term(m.index()), m.logTerm())) {
+      try {
+        entries = log.entries(m.index(), log.lastIndex() + 1, parts.config.maxMessageBytes());
+        if (entries.isEmpty()) {
+          waitingRequests.put(m.from(), m);
+          return;
+        }
+      } catch (LogView.DamagedException damaged) {
+        // The empty response says that this member has no copy either.
+      }
+    }
     SnapshotMeta snapshot = parts.snapshots.get();
     parts.outbox.send(
         parts.outbox.repairResponse(
@@ -117,11 +130,23 @@ final class EntryRepair {
     }
   }
 
-  private List<Entry> read(long from, long maxBytes) {
+  /** The read from the disk that begins with this entry has finished. */
+  void readFinished(long from) {
+    for (Message request : List.copyOf(waitingRequests.values())) {
+      if (request.index() == from) {
+        onRequest(waitingRequests.remove(request.from()));
+      }
+    }
+    if (from == parts.log.missing()) {
+      resume();
+    }
+  }
+
+  private boolean canRead(long index) {
     try {
-      return parts.log.entries(from, parts.log.lastIndex() + 1, maxBytes);
+      return !parts.log.entries(index, index + 1, 1).isEmpty();
     } catch (LogView.DamagedException damaged) {
-      return List.of();
+      return false;
     }
   }
 
@@ -158,7 +183,7 @@ final class EntryRepair {
   /** Goes on if the missing entry can be read now, and returns whether it can. */
   private boolean resume() {
     long missing = parts.log.missing();
-    if (missing == 0 || read(missing, 1).isEmpty()) {
+    if (missing == 0 || !canRead(missing)) {
       return false;
     }
     parts.log.found();

@@ -144,6 +144,11 @@ final class Memberships {
     try {
       while (unscanned != 0 && unscanned <= log.lastIndex()) {
         List<Entry> entries = log.entries(unscanned, log.lastIndex() + 1, SCAN_BYTES);
+        if (entries.isEmpty()) {
+          // Until the disk returns it, this entry must hold up elections and the apply as a damaged one does.
+          log.misses(unscanned);
+          return;
+        }
         entries.forEach(this::note);
         unscanned += entries.size();
       }

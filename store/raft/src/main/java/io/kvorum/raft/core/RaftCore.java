@@ -274,6 +274,13 @@ public final class RaftCore {
     }
   }
 
+  /** The entries from this index on, which a {@link io.kvorum.raft.NonBlockingLog} did not return earlier, can be asked for now. */
+  public void readFinished(long from) {
+    parts.log.readFinished();
+    parts.repair.readFinished(from);
+    parts.replication.appended();
+  }
+
   /** The first entry that a follower needs to catch up after a snapshot, {@link Long#MAX_VALUE} for none. The log should not be cut beyond it. */
   public long firstNeeded() {
     return parts.replication.firstNeeded();

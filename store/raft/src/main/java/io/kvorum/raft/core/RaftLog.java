@@ -46,6 +46,9 @@ final class RaftLog {
   /** The lowest entry beyond {@code emitted} that is known to be unreadable, or 0. */
   private long missing;
 
+  /** The next entry to apply, while it is being read from the disk. */
+  private long awaited;
+
   private long lostTerm;
   private long installedIndex;
   private long installedTerm;
@@ -116,6 +119,11 @@ final class RaftLog {
   /** The missing entry can be read again. */
   void found() {
     missing = 0;
+  }
+
+  /** A read from the disk has finished. */
+  void readFinished() {
+    awaited = 0;
   }
 
   /** Takes a peer's copies of entries of this log. */
@@ -224,7 +232,7 @@ final class RaftLog {
     return true;
   }
 
-  /** Entries {@code [from, to)} cut at {@code maxBytes}, at least one. */
+  /** Entries {@code [from, to)} cut at {@code maxBytes}. The list is empty while the first one is being read from the disk. */
   List<Entry> entries(long from, long to, long maxBytes) {
     long offset = tail.offset();
     if (from >= offset) {
@@ -291,7 +299,7 @@ final class RaftLog {
   }
 
   boolean hasCommitted(long maxBytes) {
-    return installing == null && emitted < lastToApply() && (emittedBytes < maxBytes || emitted == applied);
+    return installing == null && emitted < lastToApply() && awaited != emitted + 1 && (emittedBytes < maxBytes || emitted == applied);
   }
 
   private long lastToApply() {
@@ -310,6 +318,7 @@ final class RaftLog {
       misses(emitted + 1);
       return List.of();
     }
+    awaited = entries.isEmpty() ? emitted + 1 : 0;
     emitted += entries.size();
     for (Entry entry : entries) {
       emittedBytes += entry.sizeBytes();

@@ -175,9 +175,10 @@ final class Replication {
       sendSnapshot(p);
       return false;
     }
+    boolean needsEntries = withEntries && p.next() <= log.lastIndex();
     List<Entry> entries;
     try {
-      entries = withEntries && p.next() <= log.lastIndex() ? entriesFrom(p.next()) : List.of();
+      entries = needsEntries ? entriesFrom(p.next()) : List.of();
     } catch (LogView.DamagedException damaged) {
       log.misses(p.next());
       // A peer's copy of the entry is much cheaper than a snapshot.
@@ -186,6 +187,9 @@ final class Replication {
       } else {
         parts.repair.ask(p.next());
       }
+      return false;
+    }
+    if (needsEntries && entries.isEmpty()) {
       return false;
     }
     long bytes = 0;

@@ -621,22 +621,30 @@ public final class SegmentedLog implements LogView, AutoCloseable {
   }
 
   @Override
+  public synchronized List<Entry> entriesInMemory(long from, long to, long maxBytes) {
+    if (from <= tail.baseIndex()) {
+      throw new CompactedException(from, tail.baseIndex() + 1);
+    }
+    if (to > tail.lastIndex() + 1 || from > to) {
+      throw new IndexOutOfBoundsException("entries [" + from + ", " + to + ") of a log that ends at " + tail.lastIndex());
+    }
+    if (from < tail.cachedFrom()) {
+      return List.of();
+    }
+    List<Entry> out = new ArrayList<>((int) Math.min(to - from, 1024));
+    tail.copy(from, to, maxBytes, out);
+    return out;
+  }
+
+  @Override
   public List<Entry> entries(long from, long to, long maxBytes) {
     DiskIndex.Plan plan;
     synchronized (this) {
-      if (from <= tail.baseIndex()) {
-        throw new CompactedException(from, tail.baseIndex() + 1);
+      List<Entry> inMemory = entriesInMemory(from, to, maxBytes);
+      if (!inMemory.isEmpty() || from == to) {
+        return inMemory;
       }
-      if (to > tail.lastIndex() + 1 || from > to) {
-        throw new IndexOutOfBoundsException("entries [" + from + ", " + to + ") of a log that ends at " + tail.lastIndex());
-      }
-      long cached = tail.cachedFrom();
-      if (from >= cached || from == to) {
-        List<Entry> out = new ArrayList<>((int) Math.min(to - from, 1024));
-        tail.copy(from, to, maxBytes, out);
-        return out;
-      }
-      plan = index.plan(from, Math.min(to, cached));
+      plan = index.plan(from, Math.min(to, tail.cachedFrom()));
     }
     // What is in memory behind it is left to the next call.
     List<Entry> out = new ArrayList<>();

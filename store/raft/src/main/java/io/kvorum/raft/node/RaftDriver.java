@@ -5,6 +5,7 @@ import io.kvorum.raft.FailPoint;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.MembershipChange;
 import io.kvorum.raft.Message;
+import io.kvorum.raft.NonBlockingLog;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.raft.RepairStatus;
 import io.kvorum.raft.SnapshotMeta;
@@ -64,7 +65,7 @@ public final class RaftDriver implements RaftNode {
   /** What {@link RaftLoop} works with. Controls need only the core; machine tasks also need the state machine, so they wait for the raft thread. */
   record Inbox(
       Doorbell bell, RoundScheduler rounds, MpscQueue<Message> messages, AtomicLong messageBytes, MpscQueue<RaftLoop.Control> controls,
-      MpscQueue<RaftLoop.Control> machineTasks, ProposalQueue proposals, ReadQueue reads) {}
+      MpscQueue<RaftLoop.Control> machineTasks, ProposalQueue proposals, ReadQueue reads, NonBlockingLog view) {}
 
   private RaftDriver(
       RaftConfig config,
@@ -86,14 +87,16 @@ public final class RaftDriver implements RaftNode {
     this.proposals = new ProposalQueue(options, time);
     this.reads = new ReadQueue(options, time, time.nanoTime());
     Applier.Snapshots snapshots = new Applier.Snapshots(start);
-    RaftCore core = new RaftCore(config, log.hardState(), start.membership(), start.index(), log, jitter, snapshots::newest);
+    WalReader reader = new WalReader();
+    NonBlockingLog view = new NonBlockingLog(log, reader, this::wake);
+    RaftCore core = new RaftCore(config, log.hardState(), start.membership(), start.index(), view, jitter, snapshots::newest);
     OperationTracker activity = new OperationTracker();
     LogStage stage = new LogStage(log, transport, this::wake, activity, this::fail);
     Applier applier = new Applier(config.id(), core, log, machine, time, failPoint, start, snapshots, lock, activity);
-    Inbox inbox = new Inbox(bell, rounds, messages, messageBytes, controls, machineTasks, proposals, reads);
+    Inbox inbox = new Inbox(bell, rounds, messages, messageBytes, controls, machineTasks, proposals, reads, view);
     long tickNanos = options.tickMillis() * 1_000_000L;
     TransferTracker transfers = new TransferTracker(time, config.electionTicks() * tickNanos);
-    this.stalls = new StallDetector(List.of(stage.activity(), activity), tickNanos, config.electionTicks() * tickNanos);
+    this.stalls = new StallDetector(List.of(stage.activity(), activity, reader.activity()), tickNanos, config.electionTicks() * tickNanos);
     this.loop = new RaftLoop(this, options, core, stage, applier, log, machine, transport, time, inbox, transfers, lock, stalls, room);
     this.watchdog = new Watchdog(loop, rounds, stalls, time, tickNanos, this::fail);
     this.status = core.status();

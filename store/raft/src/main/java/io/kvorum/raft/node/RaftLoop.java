@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * One round of consensus, and the loop of the raft thread.
  *
  * <ol>
- *   <li>Take in what the log made durable, received messages as far as the {@link AppendThrottle} admits them, requests of other threads.
+ *   <li>Take in what the log made durable or has read, received messages as far as the {@link AppendThrottle} admits them, requests of other threads.
  *   <li>Tick, at most once: after a pause of the process the missed ticks are dropped, and messages that arrived meanwhile are seen first, so
  *       that nobody campaigns only because it slept.
  *   <li>Hand over proposals, all that are queued; ask for reads.
@@ -124,6 +124,7 @@ final class RaftLoop {
       inbox.bell().await(tickNanos);
     }
     publish();
+    inbox.view().stopWaiting();
     int ticks = isSoleVoter() ? 1 : options.initialTicks();
     for (int i = 0; i < ticks; i++) {
       core.tick();
@@ -230,11 +231,12 @@ final class RaftLoop {
 
   private boolean hasInput() {
     return !inbox.messages().isEmpty() || !inbox.controls().isEmpty() || inbox.proposals().hasNew() || inbox.reads().hasNew() || stage.hasDurable()
-        || throttle.hasReady() || (holdsProposals && !throttle.hasBacklog());
+        || inbox.view().hasFinishedRead() || throttle.hasReady() || (holdsProposals && !throttle.hasBacklog());
   }
 
   private void takeIn() throws IOException {
     takeDurable();
+    inbox.view().deliver(core::readFinished);
     int left = MESSAGES_PER_ROUND;
     for (Message message = inbox.messages().poll(); message != null; message = --left > 0 ? inbox.messages().poll() : null) {
       inbox.messageBytes().addAndGet(-RaftDriver.sizeOf(message));

@@ -75,7 +75,7 @@ final class StallDetector {
     }
     return switch (stall.operation()) {
       case WAL_SYNC, COMMIT_MARK -> Health.WAL_STALLED;
-      case CHECKPOINT, APPLY, INSTALL -> Health.APPLY_STALLED;
+      case WAL_READ, CHECKPOINT, APPLY, INSTALL -> Health.APPLY_STALLED;
     };
   }
 

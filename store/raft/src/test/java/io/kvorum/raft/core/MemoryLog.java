@@ -19,6 +19,9 @@ final class MemoryLog implements LogView {
 
   private long lostTerm;
 
+  /** So many of the newest entries need no read from the disk. */
+  int inMemory = Integer.MAX_VALUE;
+
   MemoryLog copy() {
     MemoryLog copy = new MemoryLog();
     copy.entries = new ArrayList<>(entries);
@@ -100,6 +103,11 @@ final class MemoryLog implements LogView {
       throw new CompactedException(index, firstIndex());
     }
     return entries.get((int) (index - firstIndex()));
+  }
+
+  @Override
+  public List<Entry> entriesInMemory(long from, long to, long maxBytes) {
+    return from < firstIndex() || lastIndex() - from < inMemory ? entries(from, to, maxBytes) : List.of();
   }
 
   @Override

@@ -55,6 +55,7 @@ final class Simulation {
   private final long maxEvents;
   private final Weather weather;
   private final double slowDisk;
+  private final boolean readsFromDisk;
   private long now;
   private long order;
   private long events;
@@ -71,6 +72,7 @@ final class Simulation {
   /** With {@code damages}, disks also lose stored entries; see {@link SimDamage}. */
   Simulation(long seed, long maxEvents, Rules rules, boolean damages) {
     this.random = new SplittableRandom(seed);
+    this.readsFromDisk = seed % 3 == 2;
     this.damages = damages;
     this.damage = new SimDamage(this, random, members);
     this.maxEvents = maxEvents;
@@ -149,9 +151,17 @@ final class Simulation {
   }
 
   private void settle(SimMember member) {
+    member.view.inMemory = readsFromDisk ? 4 : Integer.MAX_VALUE;
+    member.coreView.deliver(member.core::readFinished);
     member.pump();
     checker.observes(member);
     long incarnation = member.incarnation;
+    while (!member.diskReads.isEmpty()) {
+      // The log can change both before the read and before its result is delivered.
+      long delay = diskDelay();
+      after(delay / 2, member.diskReads.remove());
+      after(delay, () -> at(member, incarnation, () -> {}));
+    }
     if (!member.writes.isEmpty() && !member.syncScheduled) {
       member.syncScheduled = true;
       after(diskDelay(), () -> at(member, incarnation, () -> sync(member)));

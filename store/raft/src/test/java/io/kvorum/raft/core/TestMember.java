@@ -6,6 +6,7 @@ import io.kvorum.raft.HardState;
 import io.kvorum.raft.Membership;
 import io.kvorum.raft.MembershipChange;
 import io.kvorum.raft.Message;
+import io.kvorum.raft.NonBlockingLog;
 import io.kvorum.raft.SnapshotMeta;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -31,6 +32,9 @@ class TestMember {
   private final Consumer<Message> network;
   RaftCore core;
   MemoryLog view;
+  NonBlockingLog coreView;
+  /** Reads from the disk that the core has started. They happen only if the test limits {@link MemoryLog#inMemory}. */
+  final ArrayDeque<Runnable> diskReads = new ArrayDeque<>();
   MemoryLog durable = new MemoryLog();
   HardState hardState = HardState.EMPTY;
   /** What a restart begins with. */
@@ -54,7 +58,10 @@ class TestMember {
     view = durable.copy();
     applied = checkpoint.index();
     appliedTerm = checkpoint.term();
-    core = new RaftCore(config, hardState, checkpoint.membership(), checkpoint.index(), view, jitter, () -> checkpoint, rules);
+    diskReads.clear();
+    coreView = new NonBlockingLog(view, diskReads::add, () -> {});
+    core = new RaftCore(config, hardState, checkpoint.membership(), checkpoint.index(), coreView, jitter, () -> checkpoint, rules);
+    coreView.stopWaiting();
   }
 
   boolean isUp() {
