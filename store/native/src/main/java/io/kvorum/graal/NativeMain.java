@@ -30,6 +30,7 @@ public final class NativeMain {
       Options options = Options.of(args.length > 0 && args[0].equals("agent"), System.getenv());
       options.properties().forEach(System::setProperty);
       options.runtime().forEach(RuntimeOptions::set);
+      RuntimeOptions.set(Options.YOUNG, options.youngBytes(Runtime.getRuntime().maxMemory()));
     } catch (IllegalArgumentException refused) {
       System.err.println(name + ": " + refused.getMessage());
       System.exit(1);

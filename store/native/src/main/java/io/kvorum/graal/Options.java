@@ -9,10 +9,13 @@ import java.util.StringTokenizer;
  * The JVM options that also apply to the native executable. All others are ignored, so that the
  * same environment and {@code spec.jvmOptions} work for both builds.
  *
+ * @param agent whether the process is an agent, which needs less memory
  * @param properties system properties
  * @param runtime GraalVM runtime options, under GraalVM's names
  */
-record Options(Map<String, String> properties, Map<String, Object> runtime) {
+record Options(boolean agent, Map<String, String> properties, Map<String, Object> runtime) {
+  static final String YOUNG = "MaxNewSize";
+
   /** Later variables override earlier ones, as on a JVM. */
   private static final List<String> VARIABLES =
       List.of("JAVA_TOOL_OPTIONS", "KVORUM_JVM_OPTIONS", "_JAVA_OPTIONS");
@@ -27,8 +30,7 @@ record Options(Map<String, String> properties, Map<String, Object> runtime) {
    * @throws IllegalArgumentException with a message for the user
    */
   static Options of(boolean agent, Map<String, String> environment) {
-    Options options = new Options(new HashMap<>(), new HashMap<>());
-    options.runtime.put("MaxNewSize", agent ? AGENT_YOUNG_BYTES : MEMBER_YOUNG_BYTES);
+    Options options = new Options(agent, new HashMap<>(), new HashMap<>());
     for (String variable : VARIABLES) {
       StringTokenizer words = new StringTokenizer(environment.getOrDefault(variable, ""));
       while (words.hasMoreTokens()) {
@@ -46,6 +48,15 @@ record Options(Map<String, String> properties, Map<String, Object> runtime) {
     return options;
   }
 
+  /**
+   * Returns the size of the young generation. Keys and leases may take half of the heap. If the
+   * live data does not fit beside the young generation, every collection is a full one.
+   */
+  long youngBytes(long heapBytes) {
+    long usual = agent ? AGENT_YOUNG_BYTES : MEMBER_YOUNG_BYTES;
+    return (long) runtime.getOrDefault(YOUNG, Math.min(usual, heapBytes / 6));
+  }
+
   private void take(String option) {
     if (option.startsWith("-D") && option.length() > 2) {
       String[] pair = option.substring(2).split("=", 2);
@@ -53,7 +64,7 @@ record Options(Map<String, String> properties, Map<String, Object> runtime) {
     } else if (option.startsWith("-Xmx")) {
       runtime.put("MaxHeapSize", bytes(option));
     } else if (option.startsWith("-Xmn")) {
-      runtime.put("MaxNewSize", bytes(option));
+      runtime.put(YOUNG, bytes(option));
     } else if (option.startsWith(PERCENTAGE)) {
       runtime.put("MaximumHeapSizePercent", percent(option.substring(PERCENTAGE.length())));
     } else if (option.equals("-verbose:gc")) {

@@ -24,6 +24,15 @@ class OptionsTest {
             Map.of("MaxHeapSize", 4L << 30, "MaxNewSize", 8L << 20, "MaximumHeapSizePercent", 40));
   }
 
+  @Test
+  void theYoungGenerationShrinksWithASmallHeapUnlessItsSizeIsSet() {
+    assertThat(Options.of(false, Map.of()).youngBytes(4L << 30)).isEqualTo(32L << 20);
+    assertThat(Options.of(true, Map.of()).youngBytes(4L << 30)).isEqualTo(4L << 20);
+    assertThat(Options.of(false, Map.of()).youngBytes(96L << 20)).isEqualTo(16L << 20);
+    assertThat(Options.of(false, Map.of("KVORUM_JVM_OPTIONS", "-Xmn40m")).youngBytes(96L << 20))
+        .isEqualTo(40L << 20);
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"-Xmx", "-Xmx4Gi", "-Xmn0", "-Xmx99999999999t", "-XX:MaxRAMPercentage=0"})
   void namesTheOptionWithABadValue(String option) {
