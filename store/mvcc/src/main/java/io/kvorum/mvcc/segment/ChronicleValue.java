@@ -1,5 +1,7 @@
 package io.kvorum.mvcc.segment;
 
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import net.openhft.chronicle.bytes.Bytes;
 import net.openhft.chronicle.core.util.ReadResolvable;
 import net.openhft.chronicle.hash.serialization.SizedReader;
@@ -38,10 +40,12 @@ public final class ChronicleValue {
     }
 
     @Override
-    @SuppressWarnings("rawtypes")
+    @SuppressWarnings({"rawtypes", "restricted"}) // The launcher enables native access.
     public void write(Bytes out, long size, ChronicleValue value) {
       value.address = out.addressForWrite(out.writePosition());
-      out.write(value.source, value.offset, value.length);
+      // Chronicle's own write copies eight bytes at a time. The skip checks that there is room.
+      out.writeSkip(value.length);
+      MemorySegment.copy(value.source, value.offset, MemorySegment.ofAddress(value.address).reinterpret(value.length), ValueLayout.JAVA_BYTE, 0, value.length);
     }
 
     @Override

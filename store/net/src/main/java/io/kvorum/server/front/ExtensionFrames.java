@@ -16,6 +16,7 @@ import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -47,8 +48,13 @@ public final class ExtensionFrames {
   private static final int LAST = 1;
   private static final int HEADER_BYTES = Http2CodecUtil.FRAME_HEADER_LENGTH;
 
-  /** A frame with this much payload fills one TLS record. */
-  static final int PAYLOAD_BYTES_MAX = (16 << 10) - HEADER_BYTES;
+  /**
+   * What the JDK puts into one record of TLS 1.3, beside its padding and the type. The receiver
+   * would have to copy a frame that spans two records.
+   */
+  private static final int RECORD_BYTES = (16 << 10) - 17;
+
+  static final int PAYLOAD_BYTES_MAX = RECORD_BYTES - HEADER_BYTES;
 
   /** Takes a message, whose bytes are valid only during the call. */
   @FunctionalInterface
@@ -79,6 +85,10 @@ public final class ExtensionFrames {
                   Http2Flags flags,
                   ByteBuf payload) {
                 if (type == TYPE) {
+                  SslHandler tls = context.pipeline().get(SslHandler.class);
+                  if (tls != null) {
+                    tls.setWrapDataSize(RECORD_BYTES);
+                  }
                   offered.accept(new ExtensionFrames(grpc, context.channel()));
                 }
               }
