@@ -17,7 +17,7 @@ import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Executor;
 
 /** Recovers the position of the state machine, and opens the Raft node there. */
 record RaftOpener(
@@ -27,8 +27,7 @@ record RaftOpener(
     Replica replica,
     LostDataGuard lostData) {
 
-  RaftNode open(
-      PeerTransport transport, ScheduledExecutorService network, MemberSpace space, Random random)
+  RaftNode open(PeerTransport transport, Executor network, MemberSpace space, Random random)
       throws IOException, StartException {
     Limits limits = config.limits();
     int electionTicks = limits.electionMillis() / limits.heartbeatMillis();
