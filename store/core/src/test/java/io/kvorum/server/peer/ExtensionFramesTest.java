@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 
 /** Raft messages that reach a member's real port beside the gRPC call that admits their sender. */
 class ExtensionFramesTest {
-  private static final int FRAME_BYTES = 16 << 10;
+  private static final int FRAME_BYTES = (16 << 10) - 17;
   private static final int SETTINGS = 4;
   private static final int PING = 6;
   private static final int EXTENSION = 0xf7;
@@ -109,6 +109,19 @@ class ExtensionFramesTest {
     assertThat(receiver.node.received).extracting(Message::index).isSorted();
     assertThat(receiver.grpcMessages).hasValue(0);
     assertThat(sender.node.unreachable).isEmpty();
+  }
+
+  @Test
+  void aMessageAboveTheLimitEndsOnlyItsConnection() throws Exception {
+    TestPeer receiver = receiver(ports);
+    sender.transport.send(List.of(append(1, 2, 5, new byte[TestPeer.FRAMED_BYTES_MAX])));
+    await(
+        "an outcome",
+        () -> !sender.node.peersClosed.isEmpty() || !receiver.node.received.isEmpty());
+    assertThat(receiver.node.received).isEmpty();
+
+    await("a new connection", () -> sender.isConnected(receiver));
+    assertArrives(receiver, new byte[100_000]);
   }
 
   @Test

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.ServerStreamTracer;
 import io.grpc.netty.NettyServerBuilder;
 import io.kvorum.mvcc.MvccStore;
@@ -17,6 +20,7 @@ import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.Member;
 import io.kvorum.server.cluster.Members;
 import io.kvorum.server.front.EventLoops;
+import io.kvorum.server.front.ExtensionFrames;
 import io.kvorum.server.front.GrpcPort;
 import io.kvorum.server.front.PortTls;
 import io.netty.channel.EventLoopGroup;
@@ -34,6 +38,8 @@ import java.util.function.BooleanSupplier;
 
 /** One member's peer side on a real loopback socket, around a fake consensus. */
 final class TestPeer implements AutoCloseable {
+  static final int FRAMED_BYTES_MAX = 21 << 20;
+
   final AtomicLong nanos = new AtomicLong();
   final WorkProgress progress = new WorkProgress(nanos::get, point -> {});
   static final long CLUSTER = 0xc1;
@@ -89,7 +95,7 @@ final class TestPeer implements AutoCloseable {
     PeerService service = new PeerService(identity, members, transport, node, receiver, null, null, null, (chain, index) -> {});
     if (ports != null) {
       var bounds = new GrpcPort.Bounds(PeerService.MESSAGE_BYTES_MAX, 0, Integer.MAX_VALUE, 1_000, true, 0, 0, false);
-      grpcPort = GrpcPort.open(new InetSocketAddress("127.0.0.1", port), ports, List.of(service.definition()), List.of(), counter(), null, PortTls.NONE, bounds, null);
+      grpcPort = GrpcPort.open(new InetSocketAddress("127.0.0.1", port), ports, List.of(service.definition()), List.of(frameLimit()), counter(), null, PortTls.NONE, bounds, null);
       return;
     }
     server =
@@ -102,6 +108,19 @@ final class TestPeer implements AutoCloseable {
             .addService(service.definition())
             .build()
             .start();
+  }
+
+  /** The first offer on a connection sets its limit. The real one is 1 GiB, which a test cannot send quickly. */
+  private ServerInterceptor frameLimit() {
+    return new ServerInterceptor() {
+      @Override
+      public <Q, R> ServerCall.Listener<Q> interceptCall(ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+        if (call.getMethodDescriptor().getBareMethodName().equals("Messages")) {
+          call.getAttributes().get(ExtensionFrames.KEY).offer(FRAMED_BYTES_MAX, _ -> {});
+        }
+        return next.startCall(call, headers);
+      }
+    };
   }
 
   private ServerStreamTracer.Factory counter() {

@@ -32,6 +32,7 @@ class NetworkRoundsTest {
   void start() throws Exception {
     cluster = new TestCluster(directory, true);
     cluster.checkpointBytes = 4_000;
+    cluster.logOptions = cluster.logOptions.withCacheBytes(200);
     cluster.driverOptions = DriverOptions.of(HOUR_MILLIS, 10 * HOUR_MILLIS);
     leader = cluster.add(1, voters(1, 2, 3));
     List.of(cluster.add(2, voters(1, 2, 3)), cluster.add(3, voters(1, 2, 3)))
@@ -71,6 +72,18 @@ class NetworkRoundsTest {
       assertThat(cluster.member(1 + i / 3 % 3).read()).contains(name + i);
     }
     return null;
+  }
+
+  @Test
+  void aFollowerCatchesUpFromTheLeadersDisk() throws Exception {
+    cluster.isolate(3);
+    for (int i = 0; i < 30; i++) {
+      leader.propose("missed " + i);
+    }
+    cluster.heal();
+    // A read on the leader sends the heartbeat that finds the follower again.
+    leader.read();
+    assertThat(cluster.member(3).read()).hasSize(31);
   }
 
   @Test
