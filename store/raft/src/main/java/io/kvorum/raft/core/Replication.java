@@ -96,6 +96,10 @@ final class Replication {
     return p != null && p.match() == parts.log.lastIndex();
   }
 
+  boolean hasAllCommitted(long id) {
+    return byId.get(id).match() >= parts.log.commit();
+  }
+
   /** The voter with the highest match among those that were heard lately, 0 for none. A slow voter is the last choice. */
   long furthestVoter() {
     long fast = furthestVoter(p -> p.recentlyActive && !p.slow, 1);

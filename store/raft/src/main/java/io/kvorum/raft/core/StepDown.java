@@ -9,7 +9,9 @@ package io.kvorum.raft.core;
  *       not good. Releases that do not know the flag neither set nor read it.
  *   <li>A stalled leader looks for a healthy voter. If its WAL has stalled it cannot vote, so the
  *       healthy voters must be a quorum by themselves. Otherwise it stays the leader: an election
- *       would fail or choose a member that is just as slow, and it can still renew leases.
+ *       would fail or choose a member that is just as slow, and it can still renew leases. If it
+ *       can vote, one healthy voter is enough, but that one must have all committed entries. The
+ *       leader may be unable to read those that it lacks.
  *   <li>It transfers leadership to the healthy voter with the longest log.
  *   <li>It becomes a follower if that transfer times out. It does so at once if the first entry of
  *       its term is not durable, because then no follower can catch up.
@@ -36,9 +38,10 @@ final class StepDown {
     if (parts.transfer.transferee() != 0) {
       return;
     }
-    int needed = parts.health == Health.WAL_STALLED ? parts.memberships.current().quorum() : 1;
+    boolean canVote = parts.health != Health.WAL_STALLED;
+    int needed = canVote ? 1 : parts.memberships.current().quorum();
     long successor = parts.replication.healthiestVoter(needed);
-    if (successor == 0) {
+    if (successor == 0 || (canVote && !parts.replication.hasAllCommitted(successor))) {
       return;
     }
     if (transferTried || parts.log.persisted() < parts.replication.firstOfTerm()) {

@@ -95,6 +95,25 @@ class StepDownTest {
   }
 
   @Test
+  void aLeaderThatCannotReadItsWalStaysIfTheOnlyOtherVoterNeedsThoseEntries() {
+    elect();
+    cluster.isolate(List.of(3L));
+    cluster.node(1).core.propose(List.of("missed".getBytes(UTF_8)), 0);
+    pass(3);
+    cluster.node(1).view.inMemory = 0;
+    cluster.heal();
+    cluster.isolate(List.of(2L));
+    pass(10);
+    cluster.node(1).core.health(Health.APPLY_STALLED);
+    pass(50);
+    assertLeads(1, 1);
+
+    cluster.heal();
+    pass(3);
+    assertLeads(2, 2);
+  }
+
+  @Test
   void aLeaderThatCannotStoreTheFirstEntryOfItsTermStepsDownAndIsNotElectedAgain() {
     for (int i = 0; i < 10; i++) {
       cluster.node(1).core.tick();
