@@ -1,15 +1,20 @@
 package io.kvorum.server.lease;
 
 import io.kvorum.server.share.Account;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.TreeSet;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 
 /**
  * One lease. What is replicated (id, TTL, checkpointed remainder, keys) is changed by the raft thread alone; the deadline belongs to the leader's memory and
  * is moved by any thread, by compare-and-set, so that a renewal and an expiry can never both win.
+ *
+ * <p>A lease with one key consists of two objects, because every further one makes full collections longer. In the native executable, locking an object adds a
+ * monitor object to it for good, so the common paths take no lock.
  */
 final class Lease {
   /** Deadline of a lease whose revocation has begun: it can no longer be renewed. */
@@ -17,9 +22,19 @@ final class Lease {
 
   static final long NANOS_PER_SECOND = 1_000_000_000L;
 
+  private static final VarHandle DEADLINE;
+
+  static {
+    try {
+      DEADLINE = MethodHandles.lookup().findVarHandle(Lease.class, "deadline", long.class);
+    } catch (ReflectiveOperationException e) {
+      throw new ExceptionInInitializerError(e);
+    }
+  }
+
   private final long id;
   private final long ttlSeconds;
-  private final AtomicLong deadline = new AtomicLong();
+  private volatile long deadline;
   private volatile long remainingSeconds;
 
   /** Whom the lease counts for on this member. {@link LeaseOwners} sets it. */
@@ -40,11 +55,11 @@ final class Lease {
   /** On a standby's leader, the deadline that the last forwarded renewal has asked for. */
   private volatile long forwardedDeadline;
 
-  /** Null, one key, or a {@code TreeSet} of them: most leases hold one key. Guarded by this. */
-  private Object keys;
+  /** Null, one key, or a {@code TreeSet} of them: most leases hold one key. A set is guarded by its own monitor. */
+  private volatile Object keys;
 
-  /** Told when the lease is gone or this member no longer leads. Guarded by this. */
-  private List<RevocationWaiter> waiters;
+  /** Told when the lease is gone or this member no longer leads. Changed only under the monitor of this. */
+  private volatile List<RevocationWaiter> waiters;
 
   Lease(long id, long ttlSeconds, long remainingSeconds) {
     this.id = id;
@@ -77,7 +92,7 @@ final class Lease {
   }
 
   long deadline() {
-    return deadline.get();
+    return deadline;
   }
 
   long checkpointBase() {
@@ -111,7 +126,7 @@ final class Lease {
   /** Starts counting, whatever was counted before. */
   void start(long now, long newDeadline) {
     checkpointBase = now;
-    deadline.set(newDeadline);
+    deadline = newDeadline;
   }
 
   /**
@@ -121,26 +136,26 @@ final class Lease {
    */
   boolean renew(long now, boolean keepLater) {
     long full = deadlineAfter(now, ttlSeconds);
-    long due = deadline.get();
+    long due = deadline;
     while (due > now) {
-      if (deadline.compareAndSet(due, keepLater ? Math.max(due, full) : full)) {
+      if (DEADLINE.compareAndSet(this, due, keepLater ? Math.max(due, full) : full)) {
         checkpointBase = now;
         return true;
       }
-      due = deadline.get();
+      due = deadline;
     }
     return false;
   }
 
   /** Marks the lease for revocation if its deadline has passed; false when it was renewed. */
   boolean expire(long now) {
-    long due = deadline.get();
-    return due == REVOKING || due <= now && deadline.compareAndSet(due, REVOKING);
+    long due = deadline;
+    return due == REVOKING || due <= now && DEADLINE.compareAndSet(this, due, REVOKING);
   }
 
   /** Whole seconds left, cut off; 0 when the deadline has passed. */
   long secondsLeft(long now) {
-    long due = deadline.get();
+    long due = deadline;
     return due <= now ? 0 : (due - now) / NANOS_PER_SECOND;
   }
 
@@ -161,7 +176,7 @@ final class Lease {
     return seconds > Long.MAX_VALUE / NANOS_PER_SECOND || at < now ? Long.MAX_VALUE : at;
   }
 
-  synchronized void attach(byte[] key) {
+  void attach(byte[] key) {
     if (keys == null) {
       keys = key;
     } else if (keys instanceof byte[] only) {
@@ -172,46 +187,51 @@ final class Lease {
         keys = set;
       }
     } else {
-      set().add(key);
+      withSet(keys, set -> set.add(key));
     }
   }
 
-  synchronized void detach(byte[] key) {
+  void detach(byte[] key) {
     if (keys instanceof byte[] only) {
       if (Arrays.equals(only, key)) {
         keys = null;
       }
     } else if (keys != null) {
-      set().remove(key);
+      withSet(keys, set -> set.remove(key));
     }
   }
 
-  synchronized void detachAll() {
+  void detachAll() {
     keys = null;
   }
 
-  synchronized int keyCount() {
-    return keys == null ? 0 : keys instanceof byte[] ? 1 : set().size();
+  int keyCount() {
+    Object held = keys;
+    return held == null ? 0 : held instanceof byte[] ? 1 : withSet(held, TreeSet::size);
   }
 
   /** The keys in order, as they are now. */
-  synchronized List<byte[]> keys() {
-    if (keys == null) {
+  List<byte[]> keys() {
+    Object held = keys;
+    if (held == null) {
       return List.of();
     }
-    return keys instanceof byte[] only ? List.of(only) : new ArrayList<>(set());
+    return held instanceof byte[] only ? List.of(only) : withSet(held, ArrayList::new);
   }
 
-  synchronized byte[] keyAtOrAfter(byte[] from) {
-    if (keys instanceof byte[] only) {
+  byte[] keyAtOrAfter(byte[] from) {
+    Object held = keys;
+    if (held instanceof byte[] only) {
       return Arrays.compareUnsigned(only, from) >= 0 ? only : null;
     }
-    return keys == null ? null : set().ceiling(from);
+    return held == null ? null : withSet(held, set -> set.ceiling(from));
   }
 
   @SuppressWarnings("unchecked")
-  private TreeSet<byte[]> set() {
-    return (TreeSet<byte[]>) keys;
+  private static <T> T withSet(Object set, Function<TreeSet<byte[]>, T> action) {
+    synchronized (set) {
+      return action.apply((TreeSet<byte[]>) set);
+    }
   }
 
   /** Calls the waiter when the lease is gone; at once when it is already. */
@@ -240,6 +260,9 @@ final class Lease {
 
   /** This member leads no more: nobody here will see the revocation through. */
   void abandon() {
+    if (waiters == null) {
+      return;
+    }
     List<RevocationWaiter> told;
     synchronized (this) {
       told = takeWaiters();

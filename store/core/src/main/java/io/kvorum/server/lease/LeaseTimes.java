@@ -12,7 +12,7 @@ import java.util.PriorityQueue;
 final class LeaseTimes {
   static final int GONE_TOLERATED = 1_024;
 
-  private final PriorityQueue<Entry> entries = new PriorityQueue<>(Comparator.comparingLong(Entry::at));
+  private final PriorityQueue<Entry> entries = new PriorityQueue<>(Comparator.comparingLong(entry -> entry.at));
   private final DueTime dueTime;
 
   /** @param dueTime when a lease really wants attention, as of now */
@@ -70,13 +70,23 @@ final class LeaseTimes {
       if (!lease.gone() && at <= now) {
         return true;
       }
-      entries.remove();
+      Entry early = entries.remove();
       if (!lease.gone()) {
-        entries.add(new Entry(at, lease));
+        early.at = at;
+        entries.add(early);
       }
     }
     return false;
   }
 
-  private record Entry(long at, Lease lease) {}
+  /** An entry is reused, because a new one for each TTL would fill the old generation. */
+  private static final class Entry {
+    private final Lease lease;
+    private long at;
+
+    Entry(long at, Lease lease) {
+      this.at = at;
+      this.lease = lease;
+    }
+  }
 }

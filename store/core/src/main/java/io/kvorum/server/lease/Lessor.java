@@ -14,12 +14,10 @@ import io.kvorum.server.metrics.Histogram;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
 import io.kvorum.server.share.Ledger;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -40,7 +38,7 @@ public final class Lessor implements LeaseState, MetricSource {
   /** Of the histogram of TTLs: up to three months. */
   private static final int TTL_BOUNDS = 24;
 
-  private final Map<Long, Lease> leases = new ConcurrentHashMap<>();
+  private final LeaseTable leases;
 
   private SortedLeases byId = new SortedLeases();
 
@@ -69,6 +67,7 @@ public final class Lessor implements LeaseState, MetricSource {
 
   public Lessor(LongSupplier nanoClock, LeaseOwners owners) {
     this.owners = owners;
+    this.leases = new LeaseTable(nanoClock.getAsLong());
     this.clock = new LeaseClock(nanoClock);
   }
 
@@ -92,7 +91,7 @@ public final class Lessor implements LeaseState, MetricSource {
 
   @Override
   public boolean contains(long id) {
-    return leases.containsKey(id);
+    return leases.get(id) != null;
   }
 
   @Override
@@ -122,7 +121,7 @@ public final class Lessor implements LeaseState, MetricSource {
 
   private void add(Lease lease, String user) {
     owners.added(lease, user);
-    leases.put(lease.id(), lease);
+    leases.add(lease);
     byId.add(lease);
   }
 
@@ -182,7 +181,7 @@ public final class Lessor implements LeaseState, MetricSource {
     }
     if (suspend) {
       expiries.clear();
-      leases.values().forEach(lease -> lease.remainingSeconds(0));
+      leases.stream().forEach(lease -> lease.remainingSeconds(0));
     } else {
       // The deadlines have passed meanwhile, so nothing is renewed or revoked before the keeper has started them again.
       primaryTerm = 0;
@@ -205,7 +204,7 @@ public final class Lessor implements LeaseState, MetricSource {
   /** Returns the granted TTL of each lease in seconds, by id. Any thread. */
   public Map<Long, Long> ttls() {
     Map<Long, Long> ttls = new HashMap<>();
-    leases.forEach((id, lease) -> ttls.put(id, lease.ttlSeconds()));
+    leases.stream().forEach(lease -> ttls.put(lease.id(), lease.ttlSeconds()));
     return ttls;
   }
 
@@ -232,7 +231,7 @@ public final class Lessor implements LeaseState, MetricSource {
 
   @Override
   public void rebuildAttachments(MvccStore store) {
-    leases.values().forEach(Lease::detachAll);
+    leases.stream().forEach(Lease::detachAll);
     store.forEachLeased(this::attach);
   }
 
@@ -253,7 +252,7 @@ public final class Lessor implements LeaseState, MetricSource {
 
   @Override
   public void restore(MachineState checkpoint) {
-    List<Lease> before = new ArrayList<>(leases.values());
+    List<Lease> before = all();
     before.forEach(owners::removed);
     leases.clear();
     byId = new SortedLeases();
@@ -273,7 +272,7 @@ public final class Lessor implements LeaseState, MetricSource {
       leadTerm = term;
       granted.clear();
       if (led) {
-        leases.values().forEach(Lease::abandon);
+        leases.stream().forEach(Lease::abandon);
       }
     }
     leadershipListener.run();
@@ -314,7 +313,7 @@ public final class Lessor implements LeaseState, MetricSource {
   }
 
   List<Lease> all() {
-    return new ArrayList<>(leases.values());
+    return leases.stream().toList();
   }
 
   /** Forgets which leases were granted so far: the caller looks after all of them. */
@@ -336,7 +335,7 @@ public final class Lessor implements LeaseState, MetricSource {
     long now = now();
     long from = now + TimeUnit.MILLISECONDS.toNanos(extensionMillis);
     extensionEnds = from;
-    for (Lease lease : leases.values()) {
+    for (Lease lease : all()) {
       long left = lease.remainingSeconds() > 0 ? lease.remainingSeconds() : lease.ttlSeconds();
       lease.start(now, Lease.deadlineAfter(from, left));
     }

@@ -8,6 +8,7 @@ import io.kvorum.protocol.internal.MachineState;
 import io.kvorum.raft.Membership;
 import io.kvorum.raft.SnapshotMeta;
 import java.lang.management.ManagementFactory;
+import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
@@ -17,6 +18,21 @@ class LeaseCostTest {
 
   private static long allocatedBytes() {
     return ((ThreadMXBean) ManagementFactory.getThreadMXBean()).getCurrentThreadAllocatedBytes();
+  }
+
+  /** A lease is one object of 80 bytes. The arrays that have held it add about 40. */
+  @Test
+  void aGrantAllocatesOneObjectThatLasts() {
+    List<LeaseGrantRequest> grants =
+        new Random(1)
+            .longs(100_000)
+            .mapToObj(id -> LeaseGrantRequest.newBuilder().setID(id).setTTL(60).build())
+            .toList();
+
+    long before = allocatedBytes();
+    grants.forEach(rig.lessor::grant);
+
+    assertThat((allocatedBytes() - before) / grants.size()).isLessThan(140);
   }
 
   @Test
