@@ -51,17 +51,17 @@ final class GenerationSizes {
 
     /**
      * Returns how much the old generation may grow after a full collection: about a quarter of its
-     * live data, and at least a quarter of the young generation. The expected promotion is added,
-     * as in the original. Without room for it, a burst would cause one full collection after
-     * another.
+     * live data. A small one may grow by half, but by no less than a quarter and no more than half
+     * of the young generation. The expected promotion is added, as in the original. Without room
+     * for it, a burst would cause one full collection after another.
      */
     @Substitute
     UnsignedWord calculatedOldFreeSizeInBytes() {
       Sizes sizes = (Sizes) (Object) this;
-      UnsignedWord least = sizes.getMaximumYoungGenerationSize().unsignedDivide(4);
-      UnsignedWord share = sizes.getOldGenerationCapacity().unsignedDivide(5);
-      return (share.aboveThan(least) ? share : least)
-          .add(WordFactory.unsigned((long) avgPromoted.getPaddedAverage()));
+      long young = sizes.getMaximumYoungGenerationSize().rawValue();
+      long old = sizes.getOldGenerationCapacity().rawValue();
+      long free = Math.max(old / 5, Math.max(young / 4, Math.min(old / 3, young / 2)));
+      return WordFactory.unsigned(free + (long) avgPromoted.getPaddedAverage());
     }
 
     @Alias
