@@ -13,7 +13,10 @@ public enum Health {
   /** The disk is much fuller than those of a quorum. The member can still vote. */
   NO_SPACE,
 
-  /** The state machine does not return. The member can still vote and store entries. */
+  /**
+   * The state machine or a read of the WAL does not return. The member can still vote and store
+   * entries.
+   */
   APPLY_STALLED,
 
   /** A WAL write does not return. The member can neither vote nor win an election. */
