@@ -50,12 +50,10 @@ class LeaseTableTest {
     LongStream.range(0, 100_000).forEach(this::add);
     assertThat(table.positions()).isLessThanOrEqualTo(3 * table.size());
 
-    for (long id = 100; id < 500_000; id++) {
-      table.remove(id);
-      if (id >= 100_000) {
-        table.remove(add(id).id());
-      }
-    }
+    LongStream.range(100, 100_000).forEach(table::remove);
+    assertThat(table.positions()).isLessThanOrEqualTo(8 * table.size());
+
+    LongStream.range(100_000, 500_000).forEach(id -> table.remove(add(id).id()));
     assertThat(table.size()).isEqualTo(100);
     assertThat(table.positions()).isLessThanOrEqualTo(8 * table.size());
   }
