@@ -4,10 +4,7 @@ import io.kvorum.server.share.Account;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.TreeSet;
-import java.util.function.Function;
 
 /**
  * One lease. What is replicated (id, TTL, checkpointed remainder, keys) is changed by the raft thread alone; the deadline belongs to the leader's memory and
@@ -55,7 +52,7 @@ final class Lease {
   /** On a standby's leader, the deadline that the last forwarded renewal has asked for. */
   private volatile long forwardedDeadline;
 
-  /** Null, one key, or a {@code TreeSet} of them: most leases hold one key. A set is guarded by its own monitor. */
+  /** The keys, in one of the forms of {@link KeySets}. */
   private volatile Object keys;
 
   /** Told when the lease is gone or this member no longer leads. Changed only under the monitor of this. */
@@ -177,28 +174,11 @@ final class Lease {
   }
 
   void attach(byte[] key) {
-    if (keys == null) {
-      keys = key;
-    } else if (keys instanceof byte[] only) {
-      if (!Arrays.equals(only, key)) {
-        TreeSet<byte[]> set = new TreeSet<>(Arrays::compareUnsigned);
-        set.add(only);
-        set.add(key);
-        keys = set;
-      }
-    } else {
-      withSet(keys, set -> set.add(key));
-    }
+    keys = KeySets.with(keys, key);
   }
 
   void detach(byte[] key) {
-    if (keys instanceof byte[] only) {
-      if (Arrays.equals(only, key)) {
-        keys = null;
-      }
-    } else if (keys != null) {
-      withSet(keys, set -> set.remove(key));
-    }
+    keys = KeySets.without(keys, key);
   }
 
   void detachAll() {
@@ -206,32 +186,16 @@ final class Lease {
   }
 
   int keyCount() {
-    Object held = keys;
-    return held == null ? 0 : held instanceof byte[] ? 1 : withSet(held, TreeSet::size);
+    return KeySets.size(keys);
   }
 
   /** The keys in order, as they are now. */
   List<byte[]> keys() {
-    Object held = keys;
-    if (held == null) {
-      return List.of();
-    }
-    return held instanceof byte[] only ? List.of(only) : withSet(held, ArrayList::new);
+    return KeySets.toList(keys);
   }
 
   byte[] keyAtOrAfter(byte[] from) {
-    Object held = keys;
-    if (held instanceof byte[] only) {
-      return Arrays.compareUnsigned(only, from) >= 0 ? only : null;
-    }
-    return held == null ? null : withSet(held, set -> set.ceiling(from));
-  }
-
-  @SuppressWarnings("unchecked")
-  private static <T> T withSet(Object set, Function<TreeSet<byte[]>, T> action) {
-    synchronized (set) {
-      return action.apply((TreeSet<byte[]>) set);
-    }
+    return KeySets.ceiling(keys, from);
   }
 
   /** Calls the waiter when the lease is gone; at once when it is already. */

@@ -10,6 +10,7 @@ import io.kvorum.raft.SnapshotMeta;
 import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** The work that many leases cause on the Raft thread. */
@@ -33,6 +34,19 @@ class LeaseCostTest {
     grants.forEach(rig.lessor::grant);
 
     assertThat((allocatedBytes() - before) / grants.size()).isLessThan(140);
+  }
+
+  /** The memory quota counts 64 bytes for each key of a lease, beside the key's own. */
+  @Test
+  void aSecondKeyAllocatesLessThanTheQuotaCountsForIt() {
+    List<Lease> leases = LongStream.range(0, 100_000).mapToObj(id -> new Lease(id, 60, 0)).toList();
+    byte[] second = {2};
+    leases.forEach(lease -> lease.attach(new byte[] {1}));
+
+    long before = allocatedBytes();
+    leases.forEach(lease -> lease.attach(second));
+
+    assertThat((allocatedBytes() - before) / leases.size()).isLessThan(64);
   }
 
   @Test
