@@ -235,10 +235,16 @@ public final class LocalLeases implements LeaseLeader, MetricSource {
   LeaseLeasesResponse list() {
     record Due(long deadline, long id) {}
     LeaseLeasesResponse.Builder answer = LeaseLeasesResponse.newBuilder().setHeader(kernel.header());
-    lessor.all().stream()
-        .map(lease -> new Due(lease.deadline(), lease.id()))
-        .sorted(Comparator.comparingLong(Due::deadline).thenComparingLong(Due::id))
-        .forEach(due -> answer.addLeases(LeaseStatus.newBuilder().setID(due.id)));
+    // The objects for sorting are garbage before those of the response exist. Both together would exceed what the caller has reserved.
+    long[] ids =
+        lessor.all().stream()
+            .map(lease -> new Due(lease.deadline(), lease.id()))
+            .sorted(Comparator.comparingLong(Due::deadline).thenComparingLong(Due::id))
+            .mapToLong(Due::id)
+            .toArray();
+    for (long id : ids) {
+      answer.addLeases(LeaseStatus.newBuilder().setID(id));
+    }
     return answer.build();
   }
 
