@@ -2,6 +2,8 @@ package io.kvorum.server.base;
 
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryPoolMXBean;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -22,6 +24,9 @@ import java.util.function.LongSupplier;
  *       live.
  * </ol>
  *
+ * <p>The committed size of the native executable's heap changes with its young generation, even in
+ * an idle process, so there the old generation's size counts instead.
+ *
  * <p>Other collectors shrink the heap by themselves, so this class does nothing for them. Not
  * thread-safe.
  */
@@ -29,7 +34,10 @@ public final class HeapTrimmer {
   static final int IDLE_CHECKS = 60;
   static final long PAUSE_MILLIS = 100;
   private static final long CHECK_MILLIS = 1_000;
-  private static final String SERIAL = "MarkSweepCompact";
+  private static final String NATIVE_OLD_GENERATION = "old generation space";
+
+  /** The names of the serial collector in the JVM and in the native executable. */
+  private static final Set<String> SERIAL = Set.of("MarkSweepCompact", "complete scavenger");
 
   /** Assumed until a pause has been measured. */
   private static final double FIRST_MILLIS_PER_BYTE = 1.0 / (1 << 20);
@@ -54,13 +62,17 @@ public final class HeapTrimmer {
   private final Runnable collection;
   private long collectedBytes;
   private long knownBytes;
+
+  /** Collections under load do not reset it, because what they keep can be garbage later. */
+  private long grownSinceIdleBytes;
+
   private long growthAllowed = 1;
   private int idleChecks;
 
   /**
    * @param minGrowthBytes the minimum growth for a collection under load; a quarter of it is enough
    *     when idle
-   * @param heapBytes supplies the committed heap size
+   * @param heapBytes supplies the heap size
    * @param collection runs a full collection and waits for it
    */
   HeapTrimmer(
@@ -87,12 +99,19 @@ public final class HeapTrimmer {
   public static void start(long minGrowthBytes, PauseLimit pauseLimit) {
     HeapTrimmer keeper =
         new HeapTrimmer(
-            minGrowthBytes,
-            Runtime.getRuntime()::totalMemory,
-            System::nanoTime,
-            HeapTrimmer::collectIfSerial,
-            pauseLimit);
+            minGrowthBytes, heapSize(), System::nanoTime, HeapTrimmer::collectIfSerial, pauseLimit);
     Thread.ofPlatform().daemon().name("heap").start(() -> run(keeper));
+  }
+
+  private static LongSupplier heapSize() {
+    if (System.getProperty("org.graalvm.nativeimage.imagecode") != null) {
+      for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {
+        if (pool.getName().equals(NATIVE_OLD_GENERATION)) {
+          return () -> pool.getUsage().getUsed();
+        }
+      }
+    }
+    return Runtime.getRuntime()::totalMemory;
   }
 
   private static void run(HeapTrimmer keeper) {
@@ -109,7 +128,7 @@ public final class HeapTrimmer {
   private static void collectIfSerial() {
     if (ManagementFactory.getGarbageCollectorMXBeans().stream()
         .map(GarbageCollectorMXBean::getName)
-        .anyMatch(SERIAL::equals)) {
+        .anyMatch(SERIAL::contains)) {
       System.gc();
     }
   }
@@ -117,12 +136,16 @@ public final class HeapTrimmer {
   void check() {
     long now = heapBytes.getAsLong();
     idleChecks = now == knownBytes ? idleChecks + 1 : 0;
+    grownSinceIdleBytes += Math.max(0, now - knownBytes);
     knownBytes = now;
     long grown = now - collectedBytes;
     boolean full = grown >= Math.max(minGrowthBytes, collectedBytes * growthAllowed);
-    boolean idle = idleChecks >= IDLE_CHECKS && grown >= minGrowthBytes / 4;
+    boolean idle = idleChecks >= IDLE_CHECKS && grownSinceIdleBytes >= minGrowthBytes / 4;
     if ((full || idle) && now * millisPerByte <= (double) pauseLimit.millis(idle)) {
       collect();
+      if (idle) {
+        grownSinceIdleBytes = 0;
+      }
     }
   }
 

@@ -86,6 +86,23 @@ class HeapTrimmerTest {
     assertThat(collections).isOne();
   }
 
+  /** What was live during the collection can be garbage when the load is over. */
+  @Test
+  void a_collection_under_load_does_not_replace_the_one_after_it() {
+    grow(100);
+    assertThat(collections).isOne();
+    look(10 * HeapTrimmer.IDLE_CHECKS);
+    assertThat(collections).isEqualTo(2);
+  }
+
+  @Test
+  void growth_counts_even_if_the_runtime_has_collected_since() {
+    grow(20);
+    grow(-30);
+    look(10 * HeapTrimmer.IDLE_CHECKS);
+    assertThat(collections).isOne();
+  }
+
   @Test
   void a_heap_that_has_hardly_grown_is_left_alone() {
     grow(15);
