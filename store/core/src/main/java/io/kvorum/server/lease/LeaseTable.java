@@ -1,6 +1,7 @@
 package io.kvorum.server.lease;
 
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.stream.IntStream;
@@ -19,7 +20,7 @@ final class LeaseTable {
 
   private final long seed;
   private volatile Slots slots = new Slots(POSITIONS_MIN);
-  private volatile int size;
+  private final AtomicInteger size = new AtomicInteger();
 
   /** Clients choose lease ids. They must not know the seed, or they could cause collisions. */
   LeaseTable(long seed) {
@@ -27,7 +28,7 @@ final class LeaseTable {
   }
 
   int size() {
-    return size;
+    return size.get();
   }
 
   int positions() {
@@ -43,11 +44,11 @@ final class LeaseTable {
 
   /** Adds a lease whose id is not in the table. */
   void add(Lease lease) {
-    if (slots.used == positions()) {
+    if (slots.used.get() == positions()) {
       rebuild();
     }
     slots.append(lease, hash(lease.id()));
-    size = size + 1;
+    size.incrementAndGet();
   }
 
   /** Removes and returns the lease, or returns null if there is none with this id. */
@@ -57,8 +58,7 @@ final class LeaseTable {
       return null;
     }
     Lease lease = slots.leases.getAndSet(position, null);
-    size = size - 1;
-    if (size < positions() / 8) {
+    if (size.decrementAndGet() < positions() / 8) {
       rebuild();
     }
     return lease;
@@ -66,18 +66,20 @@ final class LeaseTable {
 
   void clear() {
     slots = new Slots(POSITIONS_MIN);
-    size = 0;
+    size.set(0);
   }
 
   /** Has the leases that exist now, except some that are removed before the stream ends. */
   Stream<Lease> stream() {
     Slots current = slots;
-    return IntStream.range(0, current.used).mapToObj(current.leases::get).filter(Objects::nonNull);
+    return IntStream.range(0, current.used.get())
+        .mapToObj(current.leases::get)
+        .filter(Objects::nonNull);
   }
 
   /** Copies the leases into new arrays, with room for at least half as many more. */
   private void rebuild() {
-    Slots next = new Slots(Math.max(POSITIONS_MIN, Integer.highestOneBit(3 * size)));
+    Slots next = new Slots(Math.max(POSITIONS_MIN, Integer.highestOneBit(3 * size())));
     stream().forEach(lease -> next.append(lease, hash(lease.id())));
     slots = next;
   }
@@ -96,7 +98,7 @@ final class LeaseTable {
     /** Each slot has a position plus one, or 0. At most half are used, with linear probing. */
     final AtomicIntegerArray index;
 
-    volatile int used;
+    final AtomicInteger used = new AtomicInteger();
 
     /** The number of positions is a power of two. */
     Slots(int positions) {
@@ -123,9 +125,8 @@ final class LeaseTable {
       while (positionAt(probe) >= 0 && leases.get(positionAt(probe)) != null) {
         probe++;
       }
-      leases.set(used, lease);
-      used = used + 1;
-      index.set(probe & (index.length() - 1), used);
+      leases.set(used.get(), lease);
+      index.set(probe & (index.length() - 1), used.incrementAndGet());
     }
 
     private int positionAt(int probe) {
