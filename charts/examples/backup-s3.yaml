@@ -21,7 +21,7 @@ kind: KvorumCluster
 metadata:
   name: orders
 spec:
-  version: 0.5.0
+  version: 0.6.0
   storage:
     size: 8Gi
   auth:

@@ -10,9 +10,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
@@ -30,9 +30,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 ---
 # Source: kvorum/templates/aggregated-roles.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -42,9 +42,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
 rules:
@@ -66,9 +66,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
 - apiGroups: [kvorum.io]
@@ -85,9 +85,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 rules:
 - apiGroups: [""]
   resources: [nodes]
@@ -111,9 +111,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters]
@@ -200,9 +200,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 rules:
 - apiGroups: [admissionregistration.k8s.io]
   resources: [mutatingwebhookconfigurations]
@@ -217,9 +217,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -237,9 +237,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -257,9 +257,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -279,9 +279,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 rules:
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
@@ -298,9 +298,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 rules:
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
@@ -316,9 +316,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 rules:
 - apiGroups: [""]
   resources: [secrets]
@@ -340,9 +340,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -361,9 +361,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -382,9 +382,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -403,9 +403,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 spec:
   selector:
     app.kubernetes.io/name: kvorum-operator
@@ -427,9 +427,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 spec:
   replicas: 2
   selector:
@@ -441,9 +441,9 @@ spec:
       labels:
         app.kubernetes.io/name: kvorum-operator
         app.kubernetes.io/instance: "kvorum"
-        app.kubernetes.io/version: "0.5.0"
+        app.kubernetes.io/version: "0.6.0"
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: "kvorum-0.5.0"
+        helm.sh/chart: "kvorum-0.6.0"
     spec:
       serviceAccountName: "kvorum-operator"
       enableServiceLinks: false
@@ -453,7 +453,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: operator
-        image: "kvorum/kvorum-operator:0.5.0"
+        image: "kvorum/kvorum-operator:0.6.0"
         imagePullPolicy: IfNotPresent
         env:
         - name: POD_NAME
@@ -557,9 +557,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
   annotations:
     # Otherwise AKS changes the namespaceSelector, and the next upgrade conflicts with that.
     admissions.enforcer/disabled: "true"
@@ -603,9 +603,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 spec:
   # With Fail, no namespace could be deleted while the CRD is not installed.
   failurePolicy: Ignore
@@ -678,9 +678,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 spec:
   policyName: "kvorum-operator-kvorum-system-deletion-protection"
   validationActions: [Deny]
@@ -698,9 +698,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator-test
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -716,7 +716,7 @@ spec:
     kubernetes.io/arch: amd64
   containers:
   - name: check
-    image: "kvorum/kvorum-operator:0.5.0"
+    image: "kvorum/kvorum-operator:0.6.0"
     imagePullPolicy: IfNotPresent
     args: [check, "http://kvorum-operator.kvorum-system.svc:8080/q/health/ready"]
     resources:

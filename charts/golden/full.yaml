@@ -12,9 +12,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
@@ -34,9 +34,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
   annotations:
     a: b
 ---
@@ -51,9 +51,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 rules:
 - apiGroups: [authentication.k8s.io]
   resources: [tokenreviews]
@@ -73,9 +73,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters, kvorummembers, kvorumoperations, kvorumbackups, kvorumbackupschedules]
@@ -95,9 +95,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters/keys]
@@ -114,9 +114,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters/login]
@@ -133,9 +133,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters/keys]
@@ -156,9 +156,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 rules:
 - apiGroups: [""]
   resources: [nodes]
@@ -181,9 +181,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 rules:
 - apiGroups: [admissionregistration.k8s.io]
   resources: [mutatingwebhookconfigurations]
@@ -200,9 +200,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -222,9 +222,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -244,9 +244,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -268,9 +268,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 rules:
 - apiGroups: [""]
   resources: [secrets]
@@ -292,9 +292,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 rules:
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
@@ -312,9 +312,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters]
@@ -400,9 +400,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters]
@@ -489,9 +489,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 rules:
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
@@ -509,9 +509,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 rules:
 - apiGroups: [""]
   resources: [secrets]
@@ -535,9 +535,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -558,9 +558,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -581,9 +581,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -604,9 +604,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -627,9 +627,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -650,9 +650,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -673,9 +673,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 spec:
   selector:
     app.kubernetes.io/name: kvorum-operator
@@ -702,9 +702,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 spec:
   replicas: 2
   selector:
@@ -718,9 +718,9 @@ spec:
         team: platform
         app.kubernetes.io/name: kvorum-operator
         app.kubernetes.io/instance: "kvorum"
-        app.kubernetes.io/version: "0.5.0"
+        app.kubernetes.io/version: "0.6.0"
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: "kvorum-0.5.0"
+        helm.sh/chart: "kvorum-0.6.0"
       annotations:
         note: hello
     spec:
@@ -883,9 +883,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
   annotations:
     # Otherwise AKS changes the namespaceSelector, and the next upgrade conflicts with that.
     admissions.enforcer/disabled: "true"
@@ -936,9 +936,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 spec:
   groups:
   - name: "kvorum-operator"
@@ -1031,9 +1031,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 spec:
   selector:
     matchLabels:
@@ -1057,9 +1057,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 spec:
   # With Fail, no namespace could be deleted while the CRD is not installed.
   failurePolicy: Ignore
@@ -1134,9 +1134,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
 spec:
   policyName: "kvorum-operator-kvorum-system-deletion-protection"
   validationActions: [Deny]
@@ -1164,9 +1164,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator-test
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.5.0"
+    helm.sh/chart: "kvorum-0.6.0"
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded

@@ -10,7 +10,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.5.0
+    helm.sh/chart: kvorum-store-0.6.0
     team: shop
   annotations:
     note: common
@@ -43,7 +43,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.5.0
+    helm.sh/chart: kvorum-store-0.6.0
     team: shop
   annotations:
     note: common
@@ -67,7 +67,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.5.0
+    helm.sh/chart: kvorum-store-0.6.0
     team: shop
   annotations:
     note: common
@@ -84,7 +84,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.5.0
+    helm.sh/chart: kvorum-store-0.6.0
     team: shop
   annotations:
     kvorum.io/empty-volume: bootstrap
@@ -119,7 +119,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.5.0
+    helm.sh/chart: kvorum-store-0.6.0
     team: shop
   annotations:
     note: common
@@ -153,7 +153,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.5.0
+    helm.sh/chart: kvorum-store-0.6.0
     team: shop
   annotations:
     note: common
@@ -185,7 +185,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.5.0
+    helm.sh/chart: kvorum-store-0.6.0
     team: shop
   annotations:
     note: common
@@ -244,7 +244,7 @@ spec:
               topologyKey: kubernetes.io/hostname
       containers:
         - name: etcd
-          image: "registry.example/kvorum/kvorum:0.5.0"
+          image: "registry.example/kvorum/kvorum:0.6.0"
           imagePullPolicy: IfNotPresent
           env:
             - name: MY_POD_NAME
@@ -360,7 +360,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.5.0
+    helm.sh/chart: kvorum-store-0.6.0
     team: shop
   annotations:
     note: common

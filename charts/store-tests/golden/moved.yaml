@@ -10,7 +10,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.5.0
+    helm.sh/chart: kvorum-store-0.6.0
 spec:
   maxUnavailable: 1
   selector:
@@ -31,7 +31,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.5.0
+    helm.sh/chart: kvorum-store-0.6.0
 automountServiceAccountToken: false
 ---
 # Source: parent/charts/etcd/templates/statefulset.yaml
@@ -45,7 +45,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.5.0
+    helm.sh/chart: kvorum-store-0.6.0
 type: Opaque
 data:
   etcd-root-password: a2VwdA==
@@ -61,7 +61,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.5.0
+    helm.sh/chart: kvorum-store-0.6.0
 type: Opaque
 data:
   jwt-token.pem: a2VwdCBrZXk=
@@ -77,7 +77,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.5.0
+    helm.sh/chart: kvorum-store-0.6.0
   annotations:
     kvorum.io/empty-volume: refuse
 data:
@@ -104,7 +104,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.5.0
+    helm.sh/chart: kvorum-store-0.6.0
 spec:
   type: ClusterIP
   clusterIP: None
@@ -132,7 +132,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.5.0
+    helm.sh/chart: kvorum-store-0.6.0
 spec:
   type: ClusterIP
   sessionAffinity: "None"
@@ -155,7 +155,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.5.0
+    helm.sh/chart: kvorum-store-0.6.0
 spec:
   replicas: 3
   serviceName: shop-etcd-headless
@@ -200,7 +200,7 @@ spec:
               weight: 100
       containers:
         - name: etcd
-          image: "kvorum/kvorum:0.5.0"
+          image: "kvorum/kvorum:0.6.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
