@@ -16,6 +16,7 @@
   <modules>
     <module>store/protocol</module>
     <module>store/client</module>
+    <module>store/files</module>
     <module>store/raft</module>
     <module>store/mvcc</module>
     <module>store/bbolt</module>
@@ -130,6 +131,11 @@
       <dependency>
         <groupId>io.kvorum</groupId>
         <artifactId>kvorum-client</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-files</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

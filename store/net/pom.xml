@@ -19,6 +19,10 @@
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-files</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
       <artifactId>kvorum-client</artifactId>
     </dependency>
     <dependency>

@@ -1,0 +1,62 @@
+package io.kvorum.files;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Queries that throw when the file system fails. Their namesakes in {@link Files} return false
+ * then, which makes an unreadable directory look empty.
+ */
+public final class CheckedFiles {
+  private CheckedFiles() {}
+
+  /** Returns nothing only if the file is proven to be absent. */
+  public static Optional<BasicFileAttributes> attributes(Path file, LinkOption... options)
+      throws IOException {
+    try {
+      return Optional.of(Files.readAttributes(file, BasicFileAttributes.class, options));
+    } catch (IOException failure) {
+      if (FileErrors.isAbsence(failure)) {
+        return Optional.empty();
+      }
+      throw failure;
+    }
+  }
+
+  public static boolean exists(Path file, LinkOption... options) throws IOException {
+    return attributes(file, options).isPresent();
+  }
+
+  public static boolean isDirectory(Path file, LinkOption... options) throws IOException {
+    return attributes(file, options).filter(BasicFileAttributes::isDirectory).isPresent();
+  }
+
+  public static boolean isRegularFile(Path file, LinkOption... options) throws IOException {
+    return attributes(file, options).filter(BasicFileAttributes::isRegularFile).isPresent();
+  }
+
+  public static boolean isSymbolicLink(Path file) throws IOException {
+    return attributes(file, LinkOption.NOFOLLOW_LINKS)
+        .filter(BasicFileAttributes::isSymbolicLink)
+        .isPresent();
+  }
+
+  /** Returns all entries of a directory in order, and none if there is no such directory. */
+  public static List<Path> list(Path directory) throws IOException {
+    if (!isDirectory(directory)) {
+      return List.of();
+    }
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.sorted().toList();
+    } catch (UncheckedIOException incomplete) {
+      throw incomplete.getCause();
+    }
+  }
+}
