@@ -1,9 +1,10 @@
 package io.kvorum.mvcc.segment;
 
+import io.kvorum.files.FileErrors;
 import java.io.IOException;
 
 /** The disk is full. Nothing was lost: the same call succeeds once there is space again. */
-public final class NoSpaceException extends IOException {
+public final class NoSpaceException extends IOException implements FileErrors.DiskFull {
   private static final long serialVersionUID = 1L;
 
   private final long missingBytes;
@@ -22,14 +23,12 @@ public final class NoSpaceException extends IOException {
     return missingBytes;
   }
 
-  /** The same failure, as a NoSpaceException if the system's message says so (Java gives no code). */
+  /** The same failure, as a NoSpaceException if it stands for a full disk. */
   static IOException from(IOException e) {
-    String message = e.getMessage();
-    boolean full = message != null && (message.contains("No space left") || message.contains("Disk quota exceeded"));
-    if (!full || e instanceof NoSpaceException) {
+    if (!FileErrors.isDiskFull(e) || e instanceof NoSpaceException) {
       return e;
     }
-    NoSpaceException typed = new NoSpaceException(message);
+    NoSpaceException typed = new NoSpaceException(e.getMessage());
     typed.initCause(e);
     return typed;
   }
