@@ -206,6 +206,12 @@
       </dependency>
       <dependency>
         <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-files</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
         <artifactId>kvorum-net</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>

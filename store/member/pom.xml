@@ -66,6 +66,12 @@
       <dependencies>
         <dependency>
           <groupId>io.kvorum</groupId>
+          <artifactId>kvorum-files</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.kvorum</groupId>
           <artifactId>kvorum-net</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
