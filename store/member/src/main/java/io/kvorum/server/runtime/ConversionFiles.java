@@ -173,7 +173,7 @@ final class ConversionFiles {
 
   /** Moves all files of a committed conversion that are not in their places yet. */
   void finish() throws IOException, DataDirectory.RefusedException {
-    FileChannel lock = DataDirectory.lock(root, member.resolve("lock"));
+    DirectoryLock lock = DataDirectory.lock(root, member.resolve("lock"));
     try (lock) {
       requireSameLog();
       new EtcdDirectoryGuard(root, log).guard();

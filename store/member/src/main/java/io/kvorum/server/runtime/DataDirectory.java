@@ -1,8 +1,8 @@
 package io.kvorum.server.runtime;
 
+import io.kvorum.files.WriteGuard;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.server.base.FeatureLevel;
-import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.base.Version;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.GenesisFile;
@@ -12,8 +12,6 @@ import io.kvorum.server.maintenance.RepairLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -59,24 +57,21 @@ public final class DataDirectory implements AutoCloseable {
   static final String MARKER = MarkerFile.NAME;
 
   private boolean formatRaised;
-  static final String LOCK = "lock";
+  static final String LOCK = DirectoryLock.NAME;
 
   /** At the top of each ext4 volume, a blank one too. */
   private static final String LOST_AND_FOUND = "lost+found";
 
-  /** Links to all that this process has open. */
-  private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
-
   private final Path root;
   private final Path logDirectory;
-  private final FileChannel lockChannel;
+  private final DirectoryLock lock;
   private final boolean created;
   private final List<String> warnings;
 
-  private DataDirectory(Path root, Path logDirectory, FileChannel lockChannel, boolean created, List<String> warnings) {
+  private DataDirectory(Path root, Path logDirectory, DirectoryLock lock, boolean created, List<String> warnings) {
     this.root = root;
     this.logDirectory = logDirectory;
-    this.lockChannel = lockChannel;
+    this.lock = lock;
     this.created = created;
     this.warnings = warnings;
   }
@@ -105,7 +100,7 @@ public final class DataDirectory implements AutoCloseable {
     new EtcdDirectoryGuard(root, log).requireAbsent();
     make(root);
     make(member);
-    FileChannel channel = lock(root, member.resolve(LOCK));
+    DirectoryLock channel = lock(root, member.resolve(LOCK));
     boolean opened = false;
     try {
       boolean created = mark(root, member, log);
@@ -142,7 +137,7 @@ public final class DataDirectory implements AutoCloseable {
     }
     // A copy of a directory may lack the empty lock file. The marker then stands in, so that there is a channel to close.
     Path lock = Stream.of(LOCK, MARKER, MARKER + ".copy").map(member::resolve).filter(Files::exists).findFirst().orElseThrow();
-    return new DataDirectory(root, log, lock(root, lock, true), false, List.of());
+    return new DataDirectory(root, log, new DirectoryLock(root, lock, true), false, List.of());
   }
 
   /** Refuses a directory whose log is gone, or in which etcd has run. */
@@ -256,49 +251,13 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  static FileChannel lock(Path root, Path file) throws IOException, RefusedException {
-    return lock(root, file, false);
+  static DirectoryLock lock(Path root, Path file) throws IOException, RefusedException {
+    return new DirectoryLock(root, file, false);
   }
 
-  /** One at a time, so that nobody opens the file between another one's look at it and its lock. */
-  private static synchronized FileChannel lock(Path root, Path file, boolean shared) throws IOException, RefusedException {
-    if (isOpenHere(file)) {
-      throw new RefusedException(root + " is in use by another process (" + file + " is locked)");
-    }
-    FileChannel channel = shared ? FileChannel.open(file, StandardOpenOption.READ) : PrivateFiles.open(file);
-    FileLock lock = null;
-    try {
-      lock = channel.tryLock(0, Long.MAX_VALUE, shared);
-    } catch (OverlappingFileLockException e) {
-      // Held within this process: refused like any other holder.
-    }
-    if (lock == null) {
-      channel.close();
-      throw new RefusedException(root + " is in use by another process (" + file + " is locked)");
-    }
-    return channel;
-  }
-
-  /**
-   * Whether this process has the file open, and so holds its lock. To close it once more would give that lock up: the kernel drops all locks of a process on a file with the first of its
-   * descriptors that is closed.
-   */
-  private static boolean isOpenHere(Path file) throws IOException {
-    if (!Files.exists(file) || !Files.isDirectory(DESCRIPTORS)) {
-      return false;
-    }
-    Path wanted = file.toRealPath();
-    try (Stream<Path> descriptors = Files.list(DESCRIPTORS)) {
-      return descriptors.anyMatch(descriptor -> wanted.equals(target(descriptor)));
-    }
-  }
-
-  private static Path target(Path descriptor) {
-    try {
-      return Files.readSymbolicLink(descriptor);
-    } catch (IOException closedMeanwhile) {
-      return null;
-    }
+  /** Guards the writes to {@link #member} and {@link #store}. */
+  public WriteGuard guard() {
+    return lock;
   }
 
   /** Returns whether the directory is new. */
@@ -478,6 +437,6 @@ public final class DataDirectory implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    lockChannel.close();
+    lock.close();
   }
 }

@@ -67,7 +67,7 @@ final class FirstStart {
         || new ConversionFiles(root, null, FailPoint.NONE).isInterrupted()) {
       return false;
     }
-    try (FileChannel _ = DataDirectory.lock(root, member.resolve(DataDirectory.LOCK))) {
+    try (var _ = DataDirectory.lock(root, member.resolve(DataDirectory.LOCK))) {
       if (DataDirectory.hasStarted(root)) {
         return false;
       }
@@ -103,7 +103,7 @@ final class FirstStart {
     if (DataDirectory.hasLog(log) || !Files.exists(member.resolve(LostDataGuard.UNANNOUNCED))) {
       return;
     }
-    try (FileChannel _ = DataDirectory.lock(root, member.resolve(DataDirectory.LOCK))) {
+    try (var _ = DataDirectory.lock(root, member.resolve(DataDirectory.LOCK))) {
       Path old = Objects.requireNonNullElse(DataDirectory.knownLog(root), member.resolve("log"));
       boolean own =
           old.equals(member.resolve("log")) || new EtcdDirectoryGuard(root, old).ownsWal();
@@ -143,7 +143,7 @@ final class FirstStart {
     }
     Path lock = member.resolve(DataDirectory.LOCK);
     if (Files.exists(lock)) {
-      try (FileChannel _ = DataDirectory.lock(root, lock)) {
+      try (var _ = DataDirectory.lock(root, lock)) {
         delete(member, MARKER_FILES.asMatchPredicate().or(DataDirectory.LOCK::equals));
       }
     }
