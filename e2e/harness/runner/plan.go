@@ -32,6 +32,7 @@ var (
 
 const (
 	lastRelease   = project.LastRelease
+	fourthRelease = "2f309a73"
 	thirdRelease  = "d7a6619"
 	secondRelease = "6336d31"
 	firstRelease  = "6848120"
@@ -108,7 +109,7 @@ func newPlan(s settings) plan {
 			{name: "object-storage", run: "tools/backup/check.sh " + prebuilt, needs: []string{"package", "s3-server", "storage-emulators"}, requires: []requirement{curl, python}, cores: 0.5},
 		}, step{name: "object-storage-tls", run: "TLS=1 tools/backup/check.sh " + prebuilt, needs: []string{"package", "s3-server", "storage-emulators"}, cores: 0.5})},
 		{"upgrade", reliability, "data of earlier releases opens; members roll forward and back under load", []step{
-			upgrade(lastRelease), upgrade(thirdRelease), upgrade(secondRelease), upgrade(firstRelease),
+			upgrade(lastRelease), upgrade(fourthRelease), upgrade(thirdRelease), upgrade(secondRelease), upgrade(firstRelease),
 		}},
 		{"space", reliability, "full volumes lose nothing, and are freed as the manual says; leases survive paused members", []step{
 			{name: "space", run: goTest + `./reliability/space -server "$SERVER" -old "$(reliability/roll/build.sh ` + lastRelease + `)"`,
@@ -211,7 +212,7 @@ func preparations(s settings) []step {
 		{name: "etcd-3.5", run: `[ -x "$PEERS_BIN/3.5/etcdutl" ] || harness/peers/build.sh "$PEERS_BIN" 3.5`},
 		{name: "images-" + lastRelease, run: "kubernetes/k8s/release.sh " + lastRelease, after: built, requires: []requirement{history, gcc, jq}},
 	}
-	for _, release := range []string{lastRelease, thirdRelease, secondRelease, firstRelease} {
+	for _, release := range []string{lastRelease, fourthRelease, thirdRelease, secondRelease, firstRelease} {
 		steps = append(steps, step{name: "build-" + release, run: "reliability/roll/build.sh " + release, after: built, requires: []requirement{history}})
 	}
 	for i := range steps {

@@ -59,6 +59,7 @@ func rotation() []turn {
 		of("conversion", 20, `^e2e/compatibility/mixed/`, convertFiles),
 		of("mixed", 150, `^e2e/compatibility/mixed/|^store/.*/main/.*/(peer|cluster|runtime|mirror)/`),
 		of("jetcd", 50, `^e2e/compatibility/clients/`),
+		of("upgrade-from-"+fourthRelease, 150, `^e2e/reliability/roll/`, storageFiles, backupFiles),
 		of("upgrade-from-"+thirdRelease, 150, `^e2e/reliability/roll/`, storageFiles, backupFiles),
 		of("upgrade-from-"+secondRelease, 150, `^e2e/reliability/roll/`, storageFiles, backupFiles),
 		of("python", 25, `^e2e/compatibility/clients/`),

@@ -175,7 +175,7 @@ var scenarios = []scenario{
 	{name: "first-week", nodes: 1, run: firstWeek, alone: true,
 		shows: "The operator handles an upgrade from a released chart, quotas, name conflicts, a wrong image and an eviction by the kubelet."},
 	{name: "rollback", nodes: 1, run: rollback, removes: "install", alone: true,
-		shows: "The operator, the CRDs and a cluster of release 0.4.0 are upgraded and rolled back under load, with the manual's commands. A change of the operator restarts no member. Users, sidecars and backups work at each stage."},
+		shows: "The operator, the CRDs and a cluster of the last release are upgraded and rolled back under load, with the manual's commands. A change of the operator restarts no member. Users, sidecars and backups work at each stage."},
 }
 
 const listNotes = `-scenarios runs in the order of this list, and does not add the scenarios that one needs.

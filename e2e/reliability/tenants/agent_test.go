@@ -142,7 +142,7 @@ func registering(instance, address string) []string {
 }
 
 // startAgent starts an agent of the user a, which deregisters when the test ends. All but the agent
-// of a-old serve DNS, because the last release would not survive that.
+// of a-old serve DNS, because that one only has to keep its registration.
 func (r *registry) startAgent(t *testing.T, program string, flags ...string) *agent {
 	port, err := local.FreePorts(3)
 	must(t, err, "find ports")

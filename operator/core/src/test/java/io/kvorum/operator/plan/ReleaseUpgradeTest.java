@@ -31,7 +31,9 @@ class ReleaseUpgradeTest {
     "0.4.0, 0.1.0",
     "0.4.0, 0.1.0-SNAPSHOT",
     "0.4.0, 0.3.0",
-    "0.5.0, 0.4.0"
+    "0.5.0, 0.4.0",
+    "0.5.0, 0.6.0",
+    "0.6.0, 0.5.0"
   })
   void membersJobsAndAgentsGetTheNewImage(String from, String to) {
     Scene scene = scene(from, from, to);

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** {@code kvorum up} on the directory of a release whose program has been replaced. */
 class UpUpgradeIT {
   private static final String OLD = "0.1.0-SNAPSHOT";
+  private static final String PREVIOUS = "0.5.0";
 
   @TempDir Path data;
   @AutoClose private final ReservedPorts ports = new ReservedPorts();
@@ -72,11 +73,11 @@ class UpUpgradeIT {
         new LocalKv(
             List.of(new StoreAdmin.Endpoint("kvorum-0", "http://127.0.0.1:" + ports.basePort())),
             StoreAccess.PLAIN);
-    run(new Builds(Map.of("0.4.0", launcher)), Optional.empty(), () -> kv.put("key", "kept"));
+    run(new Builds(Map.of(PREVIOUS, launcher)), Optional.empty(), () -> kv.put("key", "kept"));
     KvorumCluster old = cluster();
     old.setStatus(
         KvorumClusterStatusBuilder.builder(old.getStatus())
-            .version(new KvorumClusterStatus.Version("0.4.0", "0.4.0"))
+            .version(new KvorumClusterStatus.Version(PREVIOUS, PREVIOUS))
             .build());
     clusters().put(old);
 
