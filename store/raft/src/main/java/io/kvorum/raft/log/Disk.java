@@ -3,6 +3,7 @@ package io.kvorum.raft.log;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 
 /** The operations on files that the log needs, so that a test can make them fail, fill the disk or lose what was not forced. */
 public interface Disk {
@@ -18,6 +19,11 @@ public interface Disk {
   /** Reserves blocks for an empty file without writing them or changing its size. Returns false if the file system cannot do that. */
   default boolean allocate(Path file, long bytes) throws IOException {
     return false;
+  }
+
+  /** Creates the thread that prepares and deletes files in the background. A simulated disk does that work in a reproducible order instead. */
+  default ScheduledThreadPoolExecutor newWorker() {
+    return new ScheduledThreadPoolExecutor(1, task -> Thread.ofPlatform().name("raft-log-files").daemon().unstarted(task));
   }
 
   /** Opens an existing file; read-only when {@code writable} is false. */

@@ -67,7 +67,7 @@ final class SpareFiles implements Closeable {
     this.disk = options.disk();
     this.failPoint = options.failPoint();
     this.recycledBytes = options.segmentBytes();
-    this.worker = new ScheduledThreadPoolExecutor(1, task -> Thread.ofPlatform().name("raft-log-files").daemon().unstarted(task));
+    this.worker = disk.newWorker();
     worker.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
   }
 

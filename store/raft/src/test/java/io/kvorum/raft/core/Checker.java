@@ -2,6 +2,7 @@ package io.kvorum.raft.core;
 
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryType;
+import io.kvorum.raft.Message;
 import io.kvorum.raft.SnapshotMeta;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -13,6 +14,7 @@ import java.util.Map;
  *
  * <ol>
  *   <li>Election safety: at most one leader in a term.
+ *   <li>A member votes for one candidate in a term, also across restarts.
  *   <li>Leader append-only: a leader never overwrites or deletes entries of its log.
  *   <li>Log matching: an index and a term name one entry and one predecessor, so logs that agree at one place agree before it.
  *   <li>Leader completeness: what was committed in an earlier term is in the log of each leader.
@@ -31,6 +33,9 @@ final class Checker {
     }
   }
 
+  private record Ballot(long voter, long term) {}
+
+  private final Map<Ballot, Long> votes = new HashMap<>();
   private final Map<Long, Long> leaders = new HashMap<>();
   /** By index: (term, content, term of predecessor), repeated for each term seen at that index. */
   private long[][] entries = new long[1024][];
@@ -58,6 +63,13 @@ final class Checker {
   static void require(boolean holds, String what) {
     if (!holds) {
       throw new Violation(what);
+    }
+  }
+
+  void sends(Message m) {
+    if (m.type() == Message.Type.VOTE_RESPONSE && !m.reject()) {
+      long first = votes.computeIfAbsent(new Ballot(m.from(), m.term()), _ -> m.to());
+      require(first == m.to(), "election safety: double vote of member " + m.from() + " in term " + m.term() + ", for " + first + " and " + m.to());
     }
   }
 

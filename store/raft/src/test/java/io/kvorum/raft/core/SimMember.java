@@ -11,8 +11,8 @@ import java.util.function.Consumer;
 import java.util.function.IntUnaryOperator;
 
 /** A member of the simulator: tells the checker what it does. */
-final class SimMember extends TestMember {
-  private final Checker checker;
+class SimMember extends TestMember {
+  final Checker checker;
   /** Reads that were asked: what was committed then. */
   private final Map<Long, Long> reads = new HashMap<>();
   long seenLeadingTerm;
@@ -52,8 +52,16 @@ final class SimMember extends TestMember {
     applyScheduled = false;
   }
 
-  void restart() {
+  /** Starts from what the disk holds. */
+  void recover() {
     start();
+  }
+
+  /** Does the background work of one tick. */
+  void rest() {}
+
+  void restart() {
+    recover();
     seenLeadingTerm = 0;
     seenCommit = checkpoint.index();
     checker.observes(this);

@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 
@@ -35,6 +36,15 @@ final class Simulation {
     }
   }
 
+  /** Where the members keep their logs. */
+  enum Storage {
+    MEMORY,
+    /** The real WAL on a simulated disk; see {@link WalMember}. */
+    WAL,
+    /** A planted bug: the disk ignores an fsync that carries a vote and no entry. */
+    WAL_WITH_UNSYNCED_VOTES
+  }
+
   private record Event(long at, long order, Runnable action) implements Comparable<Event> {
     @Override
     public int compareTo(Event other) {
@@ -51,6 +61,8 @@ final class Simulation {
   private final SimChurn churn;
   private final boolean damages;
   final SimDamage damage;
+  private final Storage storage;
+  final List<WalMember> walMembers = new ArrayList<>();
   private final Membership initial;
   private final long maxEvents;
   private final Weather weather;
@@ -71,6 +83,11 @@ final class Simulation {
 
   /** With {@code damages}, disks also lose stored entries; see {@link SimDamage}. */
   Simulation(long seed, long maxEvents, Rules rules, boolean damages) {
+    this(seed, maxEvents, rules, damages, Storage.MEMORY);
+  }
+
+  Simulation(long seed, long maxEvents, Rules rules, boolean damages, Storage storage) {
+    this.storage = storage;
     this.random = new SplittableRandom(seed);
     this.readsFromDisk = seed % 3 == 2;
     this.damages = damages;
@@ -82,12 +99,17 @@ final class Simulation {
     this.network = new SimNetwork(random);
     this.churn = new SimChurn(this, random, members);
     TreeSet<Long> voters = new TreeSet<>();
-    int size = weather == Weather.STORM ? 3 + random.nextInt(3) : 1 + random.nextInt(5);
+    int size = weather == Weather.STORM || damagesFiles() ? 3 + random.nextInt(3) : 1 + random.nextInt(5);
     for (nextId = 1; nextId <= size; nextId++) {
       voters.add(nextId);
     }
     this.initial = new Membership(voters, new TreeSet<>());
     voters.forEach(this::create);
+  }
+
+  /** Damage to files cannot be undone, so such a run keeps at least three voters, and damages one at a time. */
+  private boolean damagesFiles() {
+    return damages && storage != Storage.MEMORY;
   }
 
   long events() {
@@ -106,6 +128,7 @@ final class Simulation {
       next();
     }
     heal();
+    walMembers.forEach(WalMember::requireNoForgottenVote);
   }
 
   private void next() {
@@ -130,7 +153,13 @@ final class Simulation {
   private SimMember create(long id) {
     int window = 1 + random.nextInt(8);
     RaftConfig config = new RaftConfig(id, 10, 1, 64 + random.nextInt(300), 2_000, window, 4_000, 1_000);
-    SimMember member = new SimMember(config, initial, random::nextInt, rules, this::send, checker);
+    SimMember member;
+    if (storage == Storage.MEMORY) {
+      member = new SimMember(config, initial, random::nextInt, rules, this::send, checker);
+    } else {
+      walMembers.add(new WalMember(config, initial, new Random(random.nextLong()), rules, this::send, checker, storage));
+      member = walMembers.getLast();
+    }
     member.createdAt = now;
     members.add(member);
     after(random.nextInt((int) TICK), () -> tick(member, member.incarnation));
@@ -153,7 +182,12 @@ final class Simulation {
   private void settle(SimMember member) {
     member.view.inMemory = readsFromDisk ? 4 : Integer.MAX_VALUE;
     member.coreView.deliver(member.core::readFinished);
-    member.pump();
+    try {
+      member.pump();
+    } catch (WalMember.CrashedException duringInstall) {
+      crashAndRestart(member);
+      return;
+    }
     checker.observes(member);
     long incarnation = member.incarnation;
     while (!member.diskReads.isEmpty()) {
@@ -199,12 +233,18 @@ final class Simulation {
     }
     after(TICK - 500 + random.nextInt(1_000), () -> tick(member, incarnation));
     if (member.isUp() && member.pausedUntil <= now) {
+      member.rest();
       member.core.tick();
       settle(member);
     }
   }
 
   private void send(Message m) {
+    checker.sends(m);
+    if (storage != Storage.MEMORY && !healing && m.type() == Message.Type.VOTE_RESPONSE && random.nextInt(4) == 0) {
+      // A rival's request may still be on its way.
+      after(0, () -> crashAndRestart(member(m.from())));
+    }
     long delay = network.delay(m, healing);
     if (delay < 0) {
       SimMember sender = member(m.from());
@@ -303,11 +343,13 @@ final class Simulation {
     if (healing) {
       return;
     }
-    if (random.nextDouble() < weather.changes) {
+    if (random.nextDouble() < weather.changes && !damagesFiles()) {
       churn.change(target());
       return;
     }
-    if (damages && random.nextInt(3) == 0) {
+    if (damagesFiles()) {
+      damageFiles();
+    } else if (damages && random.nextInt(3) == 0) {
       damage.strike(weather == Weather.STORM);
     }
     SimMember member = members.get(random.nextInt(members.size()));
@@ -323,6 +365,23 @@ final class Simulation {
       case 10 -> members.stream().filter(m -> m.isUp() && random.nextBoolean()).forEach(this::checkpoint);
       case 11 -> connectionLost(member);
       default -> throw new IllegalStateException();
+    }
+  }
+
+  private void damageFiles() {
+    WalMember member = walMembers.get(random.nextInt(walMembers.size()));
+    if (member.isUp() && walMembers.stream().noneMatch(m -> m.wal.isDamaged())) {
+      member.wal.damage();
+      if (random.nextInt(3) > 0) {
+        crashAndRestart(member);
+      }
+    }
+  }
+
+  private void crashAndRestart(SimMember member) {
+    if (member.isUp()) {
+      crash(member);
+      restart(member);
     }
   }
 

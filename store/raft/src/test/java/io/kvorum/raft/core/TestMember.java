@@ -3,6 +3,7 @@ package io.kvorum.raft.core;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryType;
 import io.kvorum.raft.HardState;
+import io.kvorum.raft.LogView;
 import io.kvorum.raft.Membership;
 import io.kvorum.raft.MembershipChange;
 import io.kvorum.raft.Message;
@@ -56,10 +57,15 @@ class TestMember {
 
   final void start() {
     view = durable.copy();
+    startOn(view);
+  }
+
+  /** Starts a core that reads this log, which has the entries of {@link #view}. */
+  final void startOn(LogView log) {
     applied = checkpoint.index();
     appliedTerm = checkpoint.term();
     diskReads.clear();
-    coreView = new NonBlockingLog(view, diskReads::add, () -> {});
+    coreView = new NonBlockingLog(log, diskReads::add, () -> {});
     core = new RaftCore(config, hardState, checkpoint.membership(), checkpoint.index(), coreView, jitter, () -> checkpoint, rules);
     coreView.stopWaiting();
   }

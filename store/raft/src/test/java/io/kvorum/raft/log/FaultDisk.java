@@ -9,6 +9,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 
 /** A disk in memory that can lose what was not forced, fill up and fail. */
 public final class FaultDisk implements Disk {
@@ -18,6 +22,24 @@ public final class FaultDisk implements Disk {
     byte[] now = new byte[0];
     byte[] durable = new byte[0];
     final List<long[]> unforced = new ArrayList<>();
+    long unreadableAt = -1;
+  }
+
+  /** Runs each task at once. It drops retries, because a simulated disk fails only when its process dies. */
+  private static final class InlineWorker extends ScheduledThreadPoolExecutor {
+    InlineWorker() {
+      super(0);
+    }
+
+    @Override
+    public void execute(Runnable task) {
+      task.run();
+    }
+
+    @Override
+    public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
+      return null;
+    }
   }
 
   private final Map<String, Node> names = new HashMap<>();
@@ -29,6 +51,53 @@ public final class FaultDisk implements Disk {
   private int forces;
   private boolean allocates;
   private long writtenBytes;
+  private long changesLeft = Long.MAX_VALUE;
+  private boolean ignoresForces;
+  private boolean singleThreaded;
+
+  /** Makes a log do its background work on the calling thread. */
+  synchronized FaultDisk singleThreaded() {
+    singleThreaded = true;
+    return this;
+  }
+
+  @Override
+  public synchronized ScheduledThreadPoolExecutor newWorker() {
+    return singleThreaded ? new InlineWorker() : Disk.super.newWorker();
+  }
+
+  /** Makes every call fail after this many further writes, fsyncs and changes of names. */
+  synchronized void stopAfter(int changes) {
+    changesLeft = changes;
+  }
+
+  synchronized boolean isStopped() {
+    return dead;
+  }
+
+  /** Undoes {@link #stopAfter}. The page cache stays, as it does when only a process dies. */
+  synchronized void resume() {
+    dead = false;
+    changesLeft = Long.MAX_VALUE;
+  }
+
+  /** Whether an fsync of a file succeeds without making anything durable. */
+  synchronized void ignoreForces(boolean ignore) {
+    ignoresForces = ignore;
+  }
+
+  /** Replaces the content of a file durably, also while it is open. */
+  synchronized void damage(Path file, UnaryOperator<byte[]> change) {
+    Node node = names.get(file.toString());
+    node.now = change.apply(node.now);
+    node.durable = node.now.clone();
+    node.unforced.clear();
+  }
+
+  /** Makes each read of this byte fail until it is written again. */
+  synchronized void failReads(Path file, long offset) {
+    names.get(file.toString()).unreadableAt = offset;
+  }
 
   public synchronized void failForces(boolean fail) {
     failForces = fail;
@@ -77,6 +146,7 @@ public final class FaultDisk implements Disk {
   private static Node survive(Node node, Random random) {
     Node copy = new Node();
     copy.durable = node.durable.clone();
+    copy.unreadableAt = node.unreadableAt;
     int odds = random.nextInt(5);
     for (long[] range : node.unforced) {
       for (long at = range[0]; at < range[1]; at = (at / SECTOR_BYTES + 1) * SECTOR_BYTES) {
@@ -89,6 +159,11 @@ public final class FaultDisk implements Disk {
     }
     copy.now = copy.durable.clone();
     return copy;
+  }
+
+  private void checkChange() throws IOException {
+    dead |= changesLeft-- <= 0;
+    check();
   }
 
   private void check() throws IOException {
@@ -108,7 +183,7 @@ public final class FaultDisk implements Disk {
 
   @Override
   public synchronized DiskFile create(Path file) throws IOException {
-    check();
+    checkChange();
     Node node = new Node();
     names.put(file.toString(), node);
     unsyncedNameChanges.add(() -> durableNames.put(file.toString(), node));
@@ -127,7 +202,7 @@ public final class FaultDisk implements Disk {
 
   @Override
   public synchronized void rename(Path from, Path to) throws IOException {
-    check();
+    checkChange();
     Node node = names.remove(from.toString());
     names.put(to.toString(), node);
     unsyncedNameChanges.add(
@@ -139,7 +214,7 @@ public final class FaultDisk implements Disk {
 
   @Override
   public synchronized void delete(Path file) throws IOException {
-    check();
+    checkChange();
     Node node = names.remove(file.toString());
     if (node != null) {
       room += room == Long.MAX_VALUE ? 0 : node.now.length;
@@ -149,7 +224,7 @@ public final class FaultDisk implements Disk {
 
   @Override
   public synchronized void syncDirectory(Path directory) throws IOException {
-    check();
+    checkChange();
     unsyncedNameChanges.forEach(Runnable::run);
     unsyncedNameChanges.clear();
   }
@@ -173,7 +248,7 @@ public final class FaultDisk implements Disk {
     @Override
     public void write(ByteBuffer bytes, long position) throws IOException {
       synchronized (FaultDisk.this) {
-        check();
+        checkChange();
         if (!writable) {
           throw new IOException("opened for reading");
         }
@@ -183,7 +258,10 @@ public final class FaultDisk implements Disk {
           throw new IOException("No space left on device");
         }
         room -= room == Long.MAX_VALUE ? 0 : growth;
-        node.now = Arrays.copyOf(node.now, Math.max(end, node.now.length));
+        node.now = growth == 0 ? node.now : Arrays.copyOf(node.now, end);
+        if (position <= node.unreadableAt && node.unreadableAt < end) {
+          node.unreadableAt = -1;
+        }
         writtenBytes += bytes.remaining();
         bytes.get(node.now, (int) position, bytes.remaining());
         node.unforced.add(new long[] {position, end});
@@ -195,7 +273,10 @@ public final class FaultDisk implements Disk {
       synchronized (FaultDisk.this) {
         check();
         int n = (int) Math.max(0, Math.min(into.remaining(), node.now.length - position));
-        into.put(node.now, (int) position, n);
+        if (position <= node.unreadableAt && node.unreadableAt < position + n) {
+          throw new IOException("Input/output error");
+        }
+        into.put(node.now, (int) Math.min(position, node.now.length), n);
         return n;
       }
     }
@@ -203,7 +284,10 @@ public final class FaultDisk implements Disk {
     @Override
     public void force() throws IOException {
       synchronized (FaultDisk.this) {
-        check();
+        checkChange();
+        if (ignoresForces) {
+          return;
+        }
         if (failForces) {
           throw new IOException("Input/output error");
         }
