@@ -107,7 +107,7 @@ public final class WalRepairMonitor {
       return;
     }
     if (reported.isPresent()) {
-      String how = "dropped the damaged files after a checkpoint covered them";
+      String how = "set the damaged files aside after a checkpoint covered them";
       repairs.repaired(WAL, name(reported.get()), how, status.fetchedBytes() - reportedBytes);
       reportedBytes = status.fetchedBytes();
     }

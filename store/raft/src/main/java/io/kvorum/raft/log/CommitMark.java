@@ -1,5 +1,6 @@
 package io.kvorum.raft.log;
 
+import io.kvorum.files.FileErrors;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -57,11 +58,12 @@ final class CommitMark implements Closeable {
       Entry second = slot(file, 1);
       return first.index > second.index ? first : second;
     } catch (IOException unreadable) {
+      FileErrors.requireDamage(unreadable);
       return Entry.NONE;
     }
   }
 
-  private static Entry slot(DiskFile file, int number) {
+  private static Entry slot(DiskFile file, int number) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(USED_BYTES);
     long start = (long) number * SLOT_BYTES;
     try {
@@ -69,6 +71,7 @@ final class CommitMark implements Closeable {
         return Entry.NONE;
       }
     } catch (IOException unreadable) {
+      FileErrors.requireDamage(unreadable);
       return Entry.NONE;
     }
     CRC32C sum = new CRC32C();
@@ -92,6 +95,15 @@ final class CommitMark implements Closeable {
     file.write(slot, (long) next * SLOT_BYTES);
     next = 1 - next;
     newest = index;
+  }
+
+  /** Forgets the mark, because the entries after this index are given up. */
+  void reset(long index) throws IOException {
+    close();
+    file = null;
+    next = 0;
+    newest = index;
+    disk.delete(directory.resolve(NAME));
   }
 
   private void open() throws IOException {

@@ -1,5 +1,6 @@
 package io.kvorum.raft.log;
 
+import io.kvorum.files.FileErrors;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.log.DiskIndex.Segment;
 import java.io.IOException;
@@ -7,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.LongToIntFunction;
 
 /** Reads every intact record of a damaged log, and changes nothing. */
@@ -41,13 +43,7 @@ final class DamagedLogScan {
     List<Segment> segments = new ArrayList<>();
     for (long sequence : SegmentHeader.sequences(disk, directory)) {
       Path path = directory.resolve(SegmentHeader.fileName(sequence));
-      Segment segment;
-      try (SegmentReader reader = SegmentReader.open(disk, path)) {
-        segment =
-            reader.header().sequence() == sequence ? new Segment(path, reader.header()) : null;
-      } catch (IOException damaged) {
-        segment = null;
-      }
+      Segment segment = withIntactHeader(disk, directory, sequence).orElse(null);
       if (segment != null) {
         visitor.header(segment);
       } else {
@@ -64,18 +60,32 @@ final class DamagedLogScan {
     return segments;
   }
 
+  /** Returns the file with this number, unless it is missing or its header is damaged. */
+  static Optional<Segment> withIntactHeader(Disk disk, Path directory, long sequence)
+      throws IOException {
+    Path path = directory.resolve(SegmentHeader.fileName(sequence));
+    try (SegmentReader reader = SegmentReader.open(disk, path)) {
+      return Optional.of(new Segment(path, reader.header()))
+          .filter(file -> file.sequence() == sequence);
+    } catch (IOException failure) {
+      LogCorruptException.requireDamage(failure);
+      return Optional.empty();
+    }
+  }
+
   /** Only the first record may supply the tag, because later bytes could be a client's value. */
-  private static int firstTag(Disk disk, Path path) {
+  private static int firstTag(Disk disk, Path path) throws IOException {
     ByteBuffer header = ByteBuffer.allocate(RecordFormat.HEADER_BYTES);
     try (DiskFile file = disk.open(path, false)) {
       file.read(header, SegmentHeader.BYTES);
       return RecordFormat.tag(header, 0);
     } catch (IOException unreadable) {
+      FileErrors.requireDamage(unreadable);
       return 0;
     }
   }
 
-  private static void records(Disk disk, Segment segment, Visitor visitor) {
+  private static void records(Disk disk, Segment segment, Visitor visitor) throws IOException {
     long end = SegmentHeader.BYTES;
     long fileBytes;
     try (SegmentReader reader = SegmentReader.open(disk, segment)) {
@@ -91,6 +101,7 @@ final class DamagedLogScan {
       }
       fileBytes = reader.unreadableEnd() > end ? 0 : reader.size();
     } catch (IOException unreadable) {
+      FileErrors.requireDamage(unreadable);
       fileBytes = 0;
     }
     visitor.end(segment, end, fileBytes);

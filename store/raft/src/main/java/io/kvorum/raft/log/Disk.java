@@ -35,6 +35,11 @@ public interface Disk {
   /** Deletes the file; a missing one is not an error. */
   void delete(Path file) throws IOException;
 
+  /** Removes a file that a repair replaces from its directory. The real file system keeps it for a while; a missing one is not an error. */
+  default void setAside(Path file) throws IOException {
+    delete(file);
+  }
+
   /** Makes creations, renames and deletions in the directory durable. */
   void syncDirectory(Path directory) throws IOException;
 }

@@ -90,7 +90,7 @@ final class DiskIndex {
      *
      * @param skipped is told of damaged records, whether or not they held a wanted entry
      */
-    void run(Disk disk, long maxBytes, List<Entry> out, Consumer<LogCorruptException> skipped) throws LogCorruptException {
+    void run(Disk disk, long maxBytes, List<Entry> out, Consumer<LogCorruptException> skipped) throws IOException {
       long left = maxBytes;
       for (Stretch stretch : stretches) {
         try {

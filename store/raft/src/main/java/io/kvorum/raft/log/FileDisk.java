@@ -1,5 +1,8 @@
 package io.kvorum.raft.log;
 
+import io.kvorum.files.CheckedFiles;
+import io.kvorum.files.SetAside;
+import io.kvorum.files.WriteGuard;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -10,9 +13,9 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * The real file system. What is made here is its owner's alone: the log holds values, hashes of passwords and tokens. Threads that use it must not be interrupted: that would close the
@@ -32,13 +35,19 @@ public final class FileDisk implements Disk {
   }
 
   private final Allocator allocator;
+  private final WriteGuard guard;
 
   public FileDisk() {
     this((_, _) -> false);
   }
 
   public FileDisk(Allocator allocator) {
+    this(allocator, WriteGuard.NONE);
+  }
+
+  public FileDisk(Allocator allocator, WriteGuard guard) {
     this.allocator = allocator;
+    this.guard = guard;
   }
 
   @Override
@@ -48,38 +57,46 @@ public final class FileDisk implements Disk {
 
   @Override
   public void createDirectory(Path directory) throws IOException {
+    guard.check();
     Files.createDirectories(directory, OWNERS_DIRECTORY);
   }
 
   @Override
   public List<String> list(Path directory) throws IOException {
-    if (!Files.isDirectory(directory)) {
-      return List.of();
-    }
-    try (Stream<Path> files = Files.list(directory)) {
-      return files.map(file -> file.getFileName().toString()).toList();
-    }
+    List<Path> files = CheckedFiles.list(directory);
+    guard.check();
+    return files.stream().map(file -> file.getFileName().toString()).toList();
   }
 
   @Override
   public DiskFile create(Path file) throws IOException {
+    guard.check();
     return new Channel(FileChannel.open(file, NEW, OWNERS_FILE));
   }
 
   @Override
   public DiskFile open(Path file, boolean writable) throws IOException {
+    guard.check();
     return new Channel(
         writable ? FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE) : FileChannel.open(file, StandardOpenOption.READ));
   }
 
   @Override
   public void rename(Path from, Path to) throws IOException {
+    guard.check();
     Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
   }
 
   @Override
   public void delete(Path file) throws IOException {
+    guard.check();
     Files.deleteIfExists(file);
+  }
+
+  @Override
+  public void setAside(Path file) throws IOException {
+    guard.check();
+    new SetAside(file.getParent(), InstantSource.system()).move(file);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.kvorum.raft.log;
 
+import io.kvorum.files.FileErrors;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -16,13 +17,21 @@ public final class LogCorruptException extends IOException {
     this.offset = offset;
   }
 
-  /** Describes any failure to read a file of the log as damage. */
-  static LogCorruptException of(Path file, IOException failure) {
+  /** Describes a failure to read a file of the log as damage, or throws it if it proves none. */
+  static LogCorruptException of(Path file, IOException failure) throws IOException {
+    requireDamage(failure);
     return switch (failure) {
       case LogCorruptException corrupt -> corrupt;
       case NoSuchFileException _ -> new LogCorruptException(file, 0, "the file is missing");
       default -> new LogCorruptException(file, 0, "it cannot be read: " + failure);
     };
+  }
+
+  /** Throws a failure that proves no damage. */
+  static void requireDamage(IOException failure) throws IOException {
+    if (!(failure instanceof LogCorruptException)) {
+      FileErrors.requireDamage(failure);
+    }
   }
 
   /** The damaged or missing file. */

@@ -36,6 +36,9 @@ final class LogOpener {
     SpareFiles spares = new SpareFiles(directory, options);
     try {
       long checkpointIndex = volume.checkpointIndex().getAsLong();
+      if (copy.isPresent()) {
+        new LogAgreement(disk, directory, copy.get()).requireSameLog();
+      }
       Opened opened;
       try {
         opened = intact(directory, options, spares, copy, checkpointIndex);
@@ -59,14 +62,14 @@ final class LogOpener {
     if (copy.isPresent() && found.segments().isEmpty() && (copy.get().exists() || disk.list(directory).contains(CommitMark.NAME))) {
       throw new LogCorruptException(directory, 0, "all WAL files are missing");
     }
-    Optional<StateCopy.Content> known = copy.flatMap(StateCopy::read);
+    Optional<StateCopy.Content> known = copy.isPresent() ? copy.get().read() : Optional.empty();
     if (known.isPresent()) {
       requireAllOf(known.get(), disk, found, recovered.tail().baseIndex() > checkpointIndex && known.get().state().terms().getFirst().index() <= checkpointIndex);
     }
     recovered.committed(CommitMark.read(disk, directory));
     deleteSpares(disk, directory);
     for (Path file : found.obsolete()) {
-      disk.delete(file);
+      disk.setAside(file);
     }
     disk.syncDirectory(directory);
     SegmentWriter.Position position = found.segments().isEmpty() ? first(directory, options, spares) : goOn(disk, found, recovered);
@@ -99,7 +102,7 @@ final class LogOpener {
   private static Opened salvage(Path directory, LogOptions options, SpareFiles spares, StateCopy copy, long checkpointIndex, LogCorruptException damage)
       throws IOException {
     Disk disk = options.disk();
-    Optional<StateCopy.Content> read = copy.read();
+    Optional<StateCopy.Content> read = new LogAgreement(disk, directory, copy).copyForRepair();
     if (read.isEmpty()) {
       StateInference inference = new StateInference();
       DamagedLogScan.run(disk, directory, _ -> 0, inference);
@@ -113,7 +116,7 @@ final class LogOpener {
     CommitMark.Entry applied = CommitMark.read(disk, directory);
     boolean holdsApplied = applied.index() >= tail.baseIndex() && applied.index() <= tail.lastIndex() && tail.term(applied.index()) == applied.term();
     long commit = Math.clamp(Math.max(known.mark().commit(), holdsApplied ? applied.index() : 0), tail.baseIndex(), tail.lastIndex());
-    HardState state = new HardState(known.state().term(), known.state().vote(), commit);
+    HardState state = new HardState(salvage.state().term(), salvage.state().vote(), commit);
     long lostTerm = known.state().lostTerm();
     if (salvage.hasLostEnd()) {
       // The leader may remember acknowledgements of the lost entries. A new term makes it step down.

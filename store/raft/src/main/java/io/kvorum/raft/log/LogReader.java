@@ -31,7 +31,7 @@ public final class LogReader {
   }
 
   /** The first entry whose term the second copy of a log's state knows, or 1 if there is no intact copy. */
-  public static long firstKnownIndex(StateCopyOptions copy) {
+  public static long firstKnownIndex(StateCopyOptions copy) throws IOException {
     return new StateCopy(new FileDisk(), copy).read().map(content -> content.state().terms().getFirst().index() + 1).orElse(1L);
   }
 

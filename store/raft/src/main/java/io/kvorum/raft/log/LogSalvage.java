@@ -1,5 +1,6 @@
 package io.kvorum.raft.log;
 
+import io.kvorum.raft.HardState;
 import io.kvorum.raft.log.DiskIndex.Segment;
 import java.nio.ByteBuffer;
 
@@ -22,9 +23,11 @@ final class LogSalvage implements DamagedLogScan.Visitor {
   private long lastSequenceWithEntries;
   private boolean gapAfterLastEntry;
   private boolean reachedEnd;
+  private HardState state;
 
   LogSalvage(StateCopy.Content copy, LogOptions options) {
     this.copy = copy;
+    this.state = new HardState(copy.state().term(), copy.state().vote(), 0);
     this.observer = options.observer();
     this.tail = MemoryTail.of(options.cacheBytes(), copy.state().terms(), copy.mark().lastIndex());
   }
@@ -32,10 +35,25 @@ final class LogSalvage implements DamagedLogScan.Visitor {
   @Override
   public void header(Segment segment) {
     oldestBase = Math.min(oldestBase, segment.header().baseIndex());
+    noteState(segment.header().hardState());
+  }
+
+  private void noteState(HardState found) {
+    if (found.term() > state.term() || (found.term() == state.term() && state.vote() == 0)) {
+      state = found;
+    }
+  }
+
+  /** Returns the newest term and vote. The WAL is written first, so it can be ahead of the copy. */
+  HardState state() {
+    return state;
   }
 
   @Override
   public void record(Segment segment, long offset, RecordFormat.Type type, ByteBuffer in) {
+    if (type == RecordFormat.Type.STATE) {
+      noteState(RecordFormat.getState(in));
+    }
     if (type != RecordFormat.Type.ENTRIES) {
       return;
     }
@@ -91,11 +109,9 @@ final class LogSalvage implements DamagedLogScan.Visitor {
 
   /** Whether an earlier salvage has begun this file, and no entry was written to it since. */
   boolean isUnused(Segment segment) {
-    SegmentHeader header = segment.header();
     return isCurrentFile(segment)
-        && segment.sequence() > Math.max(1, lastSequenceWithEntries)
-        && header.previousEnd() == 0
-        && !header.reset();
+        && segment.sequence() > lastSequenceWithEntries
+        && segment.header().followsDamage();
   }
 
   /** Returns the log. It reaches back to the checkpoint even if the oldest files are missing. */

@@ -2,7 +2,6 @@ package io.kvorum.raft.log;
 
 import io.kvorum.raft.log.DiskIndex.Segment;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -30,14 +29,28 @@ public final class LogScrubber {
     List<String> present;
     try {
       present = disk.list(directory);
-    } catch (IOException | UncheckedIOException unlisted) {
+    } catch (IOException unlisted) {
       // The next pass opens each file.
       return;
     }
     for (Path file : expected) {
       if (!present.contains(file.getFileName().toString())) {
-        log.damaged(new LogCorruptException(file, 0, "the file is missing"));
+        try (var _ = disk.open(file, false)) {
+          // The listing was incomplete.
+        } catch (IOException failure) {
+          report(file, failure);
+        }
       }
+    }
+  }
+
+  private void report(Path file, IOException failure) {
+    try {
+      log.damaged(LogCorruptException.of(file, failure));
+    } catch (LogContradictionException replaced) {
+      log.contradicted(file, replaced);
+    } catch (IOException noDamage) {
+      SegmentedLog.warnOfFailedCheck(file, noDamage);
     }
   }
 
@@ -60,13 +73,20 @@ public final class LogScrubber {
     long end = next.get().end();
     long at = from;
     try (SegmentReader reader = SegmentReader.open(disk, segment.path())) {
+      if (reader.header().sequence() == segment.sequence()
+          && !reader.header().equals(segment.header())) {
+        throw new LogContradictionException(
+            segment.path()
+                + " was replaced by a file of another WAL while this member was running; put the"
+                + " right file back, or replace this member");
+      }
       for (; at < Math.min(end, from + maxBytes); at = reader.next()) {
         if (!reader.header().equals(segment.header()) || !reader.read(at)) {
           throw new LogCorruptException(segment.path(), at, "a record can no longer be read");
         }
       }
     } catch (IOException failure) {
-      log.damaged(LogCorruptException.of(segment.path(), failure));
+      report(segment.path(), failure);
       end = 0;
     }
     sequence = at < end ? segment.sequence() : segment.sequence() + 1;

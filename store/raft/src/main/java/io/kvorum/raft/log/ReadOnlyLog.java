@@ -1,5 +1,6 @@
 package io.kvorum.raft.log;
 
+import io.kvorum.files.FileErrors;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.HardState;
 import java.io.IOException;
@@ -55,7 +56,7 @@ public final class ReadOnlyLog {
   /** Scans all files. A directory that does not exist is an empty log. */
   public static ReadOnlyLog open(Path directory) throws IOException {
     Disk disk = new FileDisk();
-    ReadOnlyLog log = new ReadOnlyLog(readMark(disk, directory));
+    ReadOnlyLog log = new ReadOnlyLog(CommitMark.read(disk, directory));
     List<Long> numbers =
         disk.list(directory).stream()
             .map(SegmentHeader::sequenceOf)
@@ -72,14 +73,6 @@ public final class ReadOnlyLog {
     return log;
   }
 
-  private static CommitMark.Entry readMark(Disk disk, Path directory) {
-    try {
-      return CommitMark.read(disk, directory);
-    } catch (IOException unreadable) {
-      return CommitMark.Entry.NONE;
-    }
-  }
-
   /** A block with a read error becomes zeros, which no checksum accepts. */
   private static ByteBuffer read(Path file, Arena arena) throws IOException {
     try (FileChannel channel = FileChannel.open(file)) {
@@ -88,6 +81,7 @@ public final class ReadOnlyLog {
         try {
           read = channel.read(bytes.slice(at, Math.min(READ_BYTES, bytes.limit() - at)), at);
         } catch (IOException unreadable) {
+          FileErrors.requireDamage(unreadable);
           read = BLOCK_BYTES - at % BLOCK_BYTES;
         }
       }
@@ -95,7 +89,8 @@ public final class ReadOnlyLog {
     }
   }
 
-  private void scan(Path file, ByteBuffer bytes, boolean oldest, boolean newest) {
+  private void scan(Path file, ByteBuffer bytes, boolean oldest, boolean newest)
+      throws IOException {
     Optional<SegmentHeader> header = header(bytes, file);
     header.ifPresent(found -> begin(found, oldest));
     int at = nextRecord(bytes, SegmentHeader.BYTES, header.map(SegmentHeader::tag));
@@ -136,7 +131,7 @@ public final class ReadOnlyLog {
     broken = true;
   }
 
-  private static Optional<SegmentHeader> header(ByteBuffer bytes, Path file) {
+  private static Optional<SegmentHeader> header(ByteBuffer bytes, Path file) throws IOException {
     try {
       return Optional.of(SegmentHeader.decode(bytes, file));
     } catch (LogCorruptException damaged) {

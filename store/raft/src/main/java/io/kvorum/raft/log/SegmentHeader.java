@@ -35,6 +35,11 @@ record SegmentHeader(
     return folded == 0 ? 1 : folded;
   }
 
+  /** Whether the repair of a damaged log has begun this file. */
+  boolean followsDamage() {
+    return sequence > 1 && previousEnd == 0 && !reset;
+  }
+
   /** The value to which the first record is chained. */
   int seed() {
     return crc(encode());
@@ -49,12 +54,12 @@ record SegmentHeader(
     return out.position(0);
   }
 
-  static SegmentHeader decode(ByteBuffer in, Path file) throws LogCorruptException {
+  static SegmentHeader decode(ByteBuffer in, Path file) throws IOException {
     if (in.remaining() < BYTES || in.getLong(0) != MAGIC || in.getInt(CRC_AT) != crc(in)) {
       throw new LogCorruptException(file, 0, "the file header is damaged");
     }
     if (in.getInt(8) != VERSION) {
-      throw new LogCorruptException(file, 8, "unknown format version " + in.getInt(8));
+      throw new LogContradictionException(file + " has the unknown format version " + in.getInt(8) + "; start the release that has written it");
     }
     HardState state = new HardState(in.getLong(64), in.getLong(72), in.getLong(80));
     return new SegmentHeader(in.getLong(16), in.getLong(24), in.getLong(32), in.getInt(40), in.getLong(48), in.getLong(56), state, in.getInt(12) == 1);

@@ -1,10 +1,9 @@
 package io.kvorum.raft.log;
 
+import io.kvorum.files.FileErrors;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.ClosedChannelException;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 
 /** Reads the records of one segment file through a sliding window. A cursor: the accessors speak of the record that {@link #read} found last. */
@@ -44,8 +43,6 @@ final class SegmentReader implements Closeable {
     DiskFile file;
     try {
       file = disk.open(path, false);
-    } catch (AccessDeniedException noDamage) {
-      throw noDamage;
     } catch (IOException unreadable) {
       throw LogCorruptException.of(path, unreadable);
     }
@@ -140,6 +137,19 @@ final class SegmentReader implements Closeable {
     return previous;
   }
 
+  /** How far the file was durable when the record was written. */
+  int forced() {
+    return forced;
+  }
+
+  /** Whether nothing shows that a record was ever written from {@code offset} on, where the one with the checksum {@code chain} ends. */
+  boolean isUnwrittenFrom(long offset, int chain) throws IOException {
+    return load(offset, RecordFormat.HEADER_BYTES)
+        && RecordFormat.previous(window, (int) (offset - windowStart)) != chain
+        && lookBehind(offset).staleEnd() == offset
+        && unreadableEnd == 0;
+  }
+
   /** Offset behind the record. */
   long next() {
     return next;
@@ -190,16 +200,15 @@ final class SegmentReader implements Closeable {
     windowStart = offset;
     try {
       windowBytes = file.read(window, offset);
-    } catch (ClosedChannelException interrupted) {
-      throw interrupted;
     } catch (IOException readError) {
+      FileErrors.requireDamage(readError);
       loadByBlocks();
     }
     return windowBytes >= bytes;
   }
 
   /** One bad sector must not hide the records around it. */
-  private void loadByBlocks() {
+  private void loadByBlocks() throws IOException {
     window.clear();
     windowBytes = (int) Math.min(window.capacity(), size - windowStart);
     for (int at = 0; at < windowBytes; ) {
@@ -207,6 +216,7 @@ final class SegmentReader implements Closeable {
       try {
         file.read(window.slice(at, length), windowStart + at);
       } catch (IOException readError) {
+        FileErrors.requireDamage(readError);
         window.put(at, new byte[length]);
         unreadableEnd = Math.max(unreadableEnd, windowStart + at + length);
       }

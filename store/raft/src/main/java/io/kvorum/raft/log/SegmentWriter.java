@@ -49,6 +49,7 @@ final class SegmentWriter implements Closeable {
   private long offset;
   private int chain;
   private long forced;
+  private int forcedChain;
   private HardState state;
   private long lastIndex;
   private long lastTerm;
@@ -75,6 +76,7 @@ final class SegmentWriter implements Closeable {
     offset = position.offset;
     chain = position.chain;
     forced = position.offset;
+    forcedChain = chain;
     state = position.state;
     lastIndex = position.lastIndex;
     lastTerm = position.lastTerm;
@@ -113,6 +115,11 @@ final class SegmentWriter implements Closeable {
   /** The offset up to which the current file is durable. */
   long forced() {
     return forced;
+  }
+
+  /** The checksum of the record that ends at {@link #forced}. */
+  int forcedChain() {
+    return forcedChain;
   }
 
   /** Writes entries that follow the last one, in as many records as they need. */
@@ -188,6 +195,7 @@ final class SegmentWriter implements Closeable {
       file.force();
       options.observer().synced(offset - forced, System.nanoTime() - began);
       forced = offset;
+      forcedChain = chain;
       failPoint.reached("raft.log.after-sync");
     }
     requestSpare();

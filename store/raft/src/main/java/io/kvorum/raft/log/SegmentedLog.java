@@ -1,5 +1,6 @@
 package io.kvorum.raft.log;
 
+import io.kvorum.files.FileErrors;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.LogView;
@@ -25,8 +26,8 @@ import java.util.concurrent.locks.ReentrantLock;
  * may be called by different threads, each by one: the <em>owner</em> calls {@link #append}, {@link #cut} and {@link #reset}, the last one only
  * while nothing is being synced. {@link #sync} and {@link #mark} exclude each other. Reads may come from anywhere.
  *
- * <p>A damaged entry keeps its place and its term, and only reading it fails. Writing moves on to a new file, and {@link #dropDamaged} deletes the
- * older ones once a checkpoint covers them.
+ * <p>A damaged entry keeps its place and its term, and only reading it fails. Writing moves on to a new file, and {@link #dropDamaged} sets the
+ * older ones aside once a checkpoint covers them.
  *
  * <p>A failed write or force is final: the page cache can no longer be trusted, so every later call fails too, and the process must end.
  */
@@ -104,7 +105,7 @@ public final class SegmentedLog implements LogView, AutoCloseable {
     }
     noteDurable();
     if (copy.isPresent() && !copy.get().isOpen()) {
-      rewriteCopy(copy.get(), copy.get().exists() && copy.get().read().isEmpty());
+      rewriteCopy(copy.get(), copy.get().exists() && copy.get().read().isEmpty(), true);
     }
   }
 
@@ -268,8 +269,14 @@ public final class SegmentedLog implements LogView, AutoCloseable {
     if (lostTerm != 0 && writer.lastTerm() > lostTerm) {
       lostTerm = 0;
     }
+    if (closed.get() || (durableExtent != null && durableExtent.segment() != writer.segment())) {
+      // The copy is fsynced now in any case. With the new base, a start can tell an older checkpoint from missing files.
+      MemoryTail written = MemoryTail.of(0, writtenTerms, writer.lastIndex());
+      written.cut(Math.min(firstIndex() - 1, volume.checkpointIndex().getAsLong()));
+      writtenTerms = written.termStarts();
+    }
     durableExtent = new Extent(writer.segment(), writer.forced());
-    writtenMark = new StateCopy.Mark(writer.forced(), writer.lastIndex(), writer.state().commit());
+    writtenMark = new StateCopy.Mark(writer.forced(), writer.lastIndex(), writer.state().commit(), writer.forcedChain());
     if (copy.isPresent() && copy.get().isOpen()) {
       copy.get().write(writtenState(), writtenMark);
     }
@@ -281,13 +288,14 @@ public final class SegmentedLog implements LogView, AutoCloseable {
   }
 
   /** A full disk must not keep a member from starting. The log then runs without the copy until the scrubber can write it. */
-  private void rewriteCopy(StateCopy target, boolean damaged) throws IOException {
+  private void rewriteCopy(StateCopy target, boolean damaged, boolean starting) throws IOException {
     try {
       target.close();
       target.write(writtenState(), writtenMark);
       copyRepairs.addAndGet(damaged ? 1 : 0);
     } catch (IOException e) {
-      if (lostTerm != 0) {
+      // A start does not give up an intact copy for an error that may pass.
+      if (lostTerm != 0 || (starting && !FileErrors.isDiskFull(e) && !FileErrors.isDamage(e))) {
         throw e;
       }
       LOG.log(Level.WARNING, "cannot write {0}, so some damage in the WAL cannot be repaired for now: {1}", target.path(), e.toString());
@@ -297,18 +305,35 @@ public final class SegmentedLog implements LogView, AutoCloseable {
 
   /** Writes the second copy again if it is damaged or missing. If that makes the log fail, its next write says so. */
   void verifyCopy() {
+    boolean outdated = false;
     writing.lock();
     try {
       synchronized (this) {
         failIfFailed();
       }
       if (!closed.get() && copy.isPresent() && !copy.get().isIntact(writtenMark)) {
-        rewriteCopy(copy.get(), copy.get().isOpen());
+        outdated = copy.get().exists();
+        rewriteCopy(copy.get(), copy.get().isOpen(), false);
       }
     } catch (IOException e) {
-      failed(e);
+      if (outdated || (lostTerm != 0 && !copy.orElseThrow().isOpen())) {
+        failed(e);
+      } else {
+        copy.ifPresent(file -> warnOfFailedCheck(file.path(), e));
+      }
     } finally {
       writing.unlock();
+    }
+  }
+
+  static void warnOfFailedCheck(Path file, IOException failure) {
+    LOG.log(Level.WARNING, "cannot check {0} now; this member keeps serving and tries again later: {1}", file, failure.toString());
+  }
+
+  /** Stops all writing because another file has taken the place of this one, unless it has been retired meanwhile. */
+  synchronized void contradicted(Path file, LogContradictionException found) {
+    if (files().contains(file)) {
+      failed(found);
     }
   }
 
@@ -476,7 +501,7 @@ public final class SegmentedLog implements LogView, AutoCloseable {
   }
 
   private boolean nearlyFull() {
-    return spares.spaceLow() || volume.nearlyFull().getAsBoolean();
+    return spares.diskFull() || volume.nearlyFull().getAsBoolean();
   }
 
   private long coveredFiles(long checkpointIndex) {
@@ -511,7 +536,7 @@ public final class SegmentedLog implements LogView, AutoCloseable {
     return index.lastIndexUpTo(damagedSequence, tail.lastIndex());
   }
 
-  /** Deletes the damaged files and all older ones if this checkpoint covers them, whatever the options and holds would keep. That ends the {@link #damage}. */
+  /** Sets the damaged files and all older ones aside if this checkpoint covers them, whatever the options and holds would keep. That ends the {@link #damage}. */
   public synchronized void dropDamaged(long checkpointIndex) {
     long last = lastDamagedIndex();
     if (damage == null || lostTerm != 0 || durableExtent.segment().sequence() <= damagedSequence || last > checkpointIndex) {
@@ -560,19 +585,31 @@ public final class SegmentedLog implements LogView, AutoCloseable {
   public void reset(long newBase, long term) throws IOException {
     writing.lock();
     try {
-      resetLocked(newBase, term);
+      resetLocked(newBase, term, false);
     } finally {
       writing.unlock();
     }
   }
 
-  private void resetLocked(long newBase, long term) throws IOException {
+  /** As {@link #reset}, for a start, where no leader has said that the entries are obsolete. It sets the files aside, and also gives up committed entries. */
+  public void replace(long newBase, long term) throws IOException {
+    writing.lock();
+    try {
+      mark.reset(newBase);
+      resetLocked(newBase, term, true);
+    } finally {
+      writing.unlock();
+    }
+  }
+
+  private void resetLocked(long newBase, long term, boolean replaces) throws IOException {
     HardState kept;
     List<Path> old;
     boolean wasDamaged;
+    boolean hadEntries = lastIndex() > 0;
     synchronized (this) {
       failIfFailed();
-      kept = new HardState(state.term(), state.vote(), Math.max(state.commit(), newBase));
+      kept = new HardState(state.term(), state.vote(), replaces ? newBase : Math.max(state.commit(), newBase));
       old = files();
       pending = new PendingWrites();
       mustForce = false;
@@ -597,7 +634,7 @@ public final class SegmentedLog implements LogView, AutoCloseable {
       damagedSequence = 0;
     }
     options.failPoint().reached("raft.log.after-reset");
-    dispose(old, wasDamaged);
+    dispose(old, wasDamaged || (replaces && hadEntries));
   }
 
   @Override
@@ -648,15 +685,17 @@ public final class SegmentedLog implements LogView, AutoCloseable {
     }
     // What is in memory behind it is left to the next call.
     List<Entry> out = new ArrayList<>();
-    LogCorruptException found = null;
+    IOException found = null;
     try {
       plan.run(options.disk(), maxBytes, out, this::damaged);
-    } catch (LogCorruptException e) {
+    } catch (IOException e) {
       if (Thread.currentThread().isInterrupted()) {
         throw new UncheckedIOException("reading the log at " + directory + " was interrupted", e);
       }
       found = e;
-      damaged(e);
+      if (e instanceof LogCorruptException corrupt) {
+        damaged(corrupt);
+      }
     }
     List<Entry> own = damage == null ? out : withOwnTerms(out);
     if (!own.isEmpty()) {

@@ -1,5 +1,6 @@
 package io.kvorum.raft.log;
 
+import io.kvorum.files.FileErrors;
 import io.kvorum.raft.FailPoint;
 import java.io.Closeable;
 import java.io.IOException;
@@ -61,6 +62,7 @@ final class SpareFiles implements Closeable {
   private boolean closed;
   private Spare ready;
   private volatile boolean spaceLow;
+  private volatile boolean diskFull;
 
   SpareFiles(Path directory, LogOptions options) {
     this.directory = directory;
@@ -73,6 +75,11 @@ final class SpareFiles implements Closeable {
 
   boolean spaceLow() {
     return spaceLow;
+  }
+
+  /** Whether {@link #spaceLow} is due to a full disk, so that deleting files helps. */
+  boolean diskFull() {
+    return spaceLow && diskFull;
   }
 
   /** The size of the prepared file, or 0. */
@@ -148,7 +155,7 @@ final class SpareFiles implements Closeable {
         });
   }
 
-  /** As {@link #retire}, for files that may be damaged or missing. They are deleted, so that their blocks are not used again. */
+  /** As {@link #retire}, for files that may be damaged or missing. They are set aside, and their blocks are not used again. */
   void discard(List<Path> files) {
     worker.execute(() -> discarded.addAll(files));
     retire(files);
@@ -180,7 +187,9 @@ final class SpareFiles implements Closeable {
     try {
       while (!retiring.isEmpty()) {
         failPoint.reached("raft.log.before-delete");
-        if (discarded.contains(retiring.peek()) || !recycle(retiring.peek())) {
+        if (discarded.contains(retiring.peek())) {
+          disk.setAside(retiring.peek());
+        } else if (!recycle(retiring.peek())) {
           disk.delete(retiring.peek());
         }
         disk.syncDirectory(directory);
@@ -250,6 +259,7 @@ final class SpareFiles implements Closeable {
       if (!spaceLow) {
         LOG.log(Level.WARNING, "cannot allocate the next log file of " + bytes + " bytes, space is low", e);
       }
+      diskFull = FileErrors.isDiskFull(e);
       spaceLow = true;
       synchronized (this) {
         notifyAll();

@@ -1,5 +1,6 @@
 package io.kvorum.raft.log;
 
+import io.kvorum.files.FileErrors;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -17,7 +18,7 @@ import java.util.zip.CRC32C;
  * <ul>
  *   <li>The <em>state</em> is fsynced. It changes with a term, a vote, a truncation or a WAL file.
  *   <li>The <em>mark</em> says how far the WAL is durable. It is written after each fsync of the
- *       WAL, but is not fsynced itself. It names the boot of the machine, because it is known to be
+ *       WAL, but is not fsynced itself. It names the boot and the mount, because it is known to be
  *       current only if the page cache has survived.
  * </ul>
  *
@@ -27,6 +28,10 @@ import java.util.zip.CRC32C;
 final class StateCopy implements Closeable {
   private static final long MAGIC = 0x4b564f52554d5331L; // "KVORUMS1"
   private static final int MARK_BYTES = 40;
+
+  /** The mark's chain follows with a checksum of its own, because 0.5.0 does not maintain it. */
+  private static final int CHAINED_MARK_BYTES = MARK_BYTES + 8;
+
   private static final int STATE_AT = 4096;
   private static final int STATE_FIXED_BYTES = 80;
 
@@ -53,8 +58,16 @@ final class StateCopy implements Closeable {
       int fileBytes,
       List<SegmentedLog.Position> terms) {}
 
-  /** The current WAL file is durable up to {@code offset}, where the log has these indexes. */
-  record Mark(long offset, long lastIndex, long commit) {}
+  /**
+   * The current WAL file is durable up to {@code offset}, where the log has these indexes.
+   *
+   * @param chain the checksum of the record that ends there, or 0 if it is unknown
+   */
+  record Mark(long offset, long lastIndex, long commit, int chain) {
+    Mark(long offset, long lastIndex, long commit) {
+      this(offset, lastIndex, commit, 0);
+    }
+  }
 
   /** {@code current} says that nothing beyond the mark was acknowledged. */
   record Content(State state, Mark mark, boolean current) {}
@@ -62,7 +75,8 @@ final class StateCopy implements Closeable {
   private final Disk disk;
   private final Path path;
   private final long bootId;
-  private final ByteBuffer markBytes = ByteBuffer.allocateDirect(MARK_BYTES);
+  private final boolean forced;
+  private final ByteBuffer markBytes = ByteBuffer.allocateDirect(CHAINED_MARK_BYTES);
   private final CRC32C sum = new CRC32C();
   private DiskFile file;
   private State written;
@@ -72,10 +86,16 @@ final class StateCopy implements Closeable {
     this.disk = disk;
     this.path = options.file().toAbsolutePath();
     this.bootId = options.bootId();
+    this.forced = options.forced();
   }
 
   Path path() {
     return path;
+  }
+
+  /** See {@link StateCopyOptions#forced}. */
+  boolean isForced() {
+    return forced;
   }
 
   boolean exists() throws IOException {
@@ -87,13 +107,14 @@ final class StateCopy implements Closeable {
     return file != null;
   }
 
-  /** Returns nothing if the file is missing, damaged or unreadable. */
-  Optional<Content> read() {
+  /** Returns nothing if the file is missing or damaged. */
+  Optional<Content> read() throws IOException {
     ByteBuffer in;
     try (DiskFile opened = disk.open(path, false)) {
       in = ByteBuffer.allocate(Math.clamp(opened.size(), FILE_BYTES_MIN, FILE_BYTES_MAX));
       opened.read(in, 0);
     } catch (IOException unreadable) {
+      FileErrors.requireDamage(unreadable);
       return Optional.empty();
     }
     int crc = in.position(STATE_AT).getInt();
@@ -110,6 +131,9 @@ final class StateCopy implements Closeable {
     Mark mark = getMark(in.position(0));
     long boot = in.getLong();
     boolean intact = in.getInt() == crc && in.getInt() == crc(in, 0, MARK_BYTES - 4);
+    if (in.getInt(MARK_BYTES + 4) == crc(in, 0, MARK_BYTES + 4)) {
+      mark = new Mark(mark.offset, mark.lastIndex, mark.commit, in.getInt(MARK_BYTES));
+    }
     boolean current = intact && (boot == CLOSED || (boot == bootId && boot != 0));
     return Optional.of(new Content(state, intact ? mark : atState, current));
   }
@@ -161,7 +185,7 @@ final class StateCopy implements Closeable {
   }
 
   /** Whether the file still has what was last written. */
-  boolean isIntact(Mark mark) {
+  boolean isIntact(Mark mark) throws IOException {
     return read()
         .filter(found -> found.state.equals(written) && found.mark.equals(mark))
         .isPresent();
@@ -177,7 +201,8 @@ final class StateCopy implements Closeable {
   private ByteBuffer encode(Mark mark, long boot) {
     markBytes.clear().putLong(mark.offset).putLong(mark.lastIndex).putLong(mark.commit);
     markBytes.putLong(boot).putInt(writtenCrc);
-    return markBytes.putInt(crc(markBytes, 0, MARK_BYTES - 4)).flip();
+    markBytes.putInt(crc(markBytes, 0, MARK_BYTES - 4)).putInt(mark.chain);
+    return markBytes.putInt(crc(markBytes, 0, MARK_BYTES + 4)).flip();
   }
 
   private int crc(ByteBuffer bytes, int from, int to) {

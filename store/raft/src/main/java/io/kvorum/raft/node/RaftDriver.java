@@ -150,7 +150,7 @@ public final class RaftDriver implements RaftNode {
       throw new IllegalStateException("entries " + (start.index() + 1) + ".." + (log.firstIndex() - 1) + " are missing: the state machine is older than the log");
     }
     if (start.index() > log.lastIndex() || log.term(start.index()) != start.term()) {
-      log.reset(start.index(), start.term());
+      log.replace(start.index(), start.term());
     }
     HardState state = log.hardState();
     if (state.term() < start.term()) {

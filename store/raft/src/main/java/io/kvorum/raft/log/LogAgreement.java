@@ -1,0 +1,244 @@
+package io.kvorum.raft.log;
+
+import io.kvorum.raft.HardState;
+import io.kvorum.raft.log.DiskIndex.Segment;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * Tells contradictions from damage, and changes nothing. Damage destroys records, but it never
+ * produces intact ones. Files that are intact and do not fit together come from different logs or
+ * from different times, and only a person knows which of them count.
+ *
+ * <p>The {@link StateCopy} names the last durable record by its offset and checksum, and each
+ * file's header names the last record of the previous file. The checksums are chained, so finding
+ * such a record proves that the whole file up to there is the same.
+ */
+public final class LogAgreement {
+  private static final int SECTOR_BYTES = 512;
+  private static final String FOREIGN =
+      ". They come from different members, or from copies that have both been used. Check"
+          + " --data-dir, --wal-dir and their mounts";
+  private static final String OLDER_WAL =
+      ". The WAL was rolled back, or copied while the member was running. Put the current WAL back,"
+          + " or replace this member. If no other member has the data, start once with"
+          + " --force-new-cluster, which drops the missing entries";
+  private static final String OLDER_DATA =
+      ". The data directory is an earlier copy. Put the current one back, or put back the WAL that"
+          + " belongs to this copy. If neither exists, replace this member or restore a backup";
+
+  /** How a file relates to a record that it should have. */
+  private enum Fit {
+    SAME,
+    OTHER_RECORDS,
+    ENDS_EARLIER,
+    DAMAGED
+  }
+
+  private record Comparison(Fit fit, long lastIndex) {}
+
+  private final Disk disk;
+  private final Path directory;
+  private final StateCopy copy;
+  private final Optional<StateCopy.Content> known;
+  private final List<Long> numbers;
+
+  /** The files with an intact header, by their numbers. */
+  private final NavigableMap<Long, Segment> files = new TreeMap<>();
+
+  /** Reads the headers of a WAL and the second copy of its state. */
+  public LogAgreement(Path directory, StateCopyOptions copy) throws IOException {
+    this(new FileDisk(), directory, new StateCopy(new FileDisk(), copy));
+  }
+
+  LogAgreement(Disk disk, Path directory, StateCopy copy) throws IOException {
+    this.disk = disk;
+    this.directory = directory;
+    this.copy = copy;
+    this.known = copy.read();
+    this.numbers = SegmentHeader.sequences(disk, directory);
+    for (long number : numbers) {
+      DamagedLogScan.withIntactHeader(disk, directory, number)
+          .ifPresent(file -> files.put(number, file));
+    }
+  }
+
+  /**
+   * Refuses a WAL that is not the one of the state copy, or that is older.
+   *
+   * @return whether the WAL has the last record that the copy knows, which proves that they belong
+   *     together
+   */
+  public boolean requireSameLog() throws IOException {
+    if (known.isEmpty() || numbers.isEmpty()) {
+      return false;
+    }
+    StateCopy.State state = known.get().state();
+    StateCopy.Mark mark = known.get().mark();
+    boolean laterFileMissing = numbers.getLast() < state.sequence();
+    Segment file = files.get(laterFileMissing ? numbers.getLast() : state.sequence());
+    if (file == null) {
+      return false;
+    }
+    boolean otherFile = !laterFileMissing && file.header().tag() != state.tag();
+    // A repair writes the copy before it begins its file, or replaces its own unused one.
+    if (mark.offset() == SegmentHeader.BYTES
+        && (laterFileMissing || (otherFile && file.header().followsDamage()))) {
+      return false;
+    }
+    Comparison found =
+        compare(file, laterFileMissing ? Long.MAX_VALUE : mark.offset(), mark.chain());
+    if (otherFile || (found.fit == Fit.OTHER_RECORDS && !laterFileMissing)) {
+      throw new LogContradictionException(
+          file.path() + " is not the WAL file that " + copy.path() + " describes" + FOREIGN);
+    }
+    if (found.fit == Fit.ENDS_EARLIER && !copy.isForced()) {
+      // Damage leaves the commit mark ahead of the records. A power failure can take both that mark
+      // and the record that announces the next file.
+      long applied = CommitMark.read(disk, directory).index();
+      boolean proven =
+          !laterFileMissing
+              || (known.get().current()
+                  && applied > 0
+                  && mark.commit() > found.lastIndex
+                  && !hasRepairedDamage(file));
+      if (proven && applied <= found.lastIndex) {
+        throw new LogContradictionException(
+            "the WAL file %s, which ends at entry %d, is older than %s, which knows entry %d%s"
+                .formatted(file.path(), found.lastIndex, copy.path(), mark.lastIndex(), OLDER_WAL));
+      }
+    }
+    return found.fit == Fit.SAME;
+  }
+
+  /** A repair begins a file without announcing it in this one. Its damage is then still there. */
+  private boolean hasRepairedDamage(Segment last) throws IOException {
+    try {
+      new LogRecovery(disk, directory, new RecoveredLog(0, SyncObserver.NONE)).run();
+      return last.header().followsDamage();
+    } catch (LogCorruptException damaged) {
+      return true;
+    }
+  }
+
+  /**
+   * Refuses a checkpoint from before the entries that the log has deliberately dropped.
+   *
+   * @return whether the headers show a file for each entry after the checkpoint
+   */
+  public boolean requireCheckpoint(long index, Path manifest) throws LogContradictionException {
+    Segment oldest = numbers.isEmpty() ? null : files.get(numbers.getFirst());
+    boolean reaches = oldest != null && oldest.header().baseIndex() <= index;
+    long dropped =
+        reaches ? 0 : known.map(content -> content.state().terms().getFirst().index()).orElse(0L);
+    // A log drops a file only after the state copy has moved on to a later one.
+    if (oldest != null
+        && known.map(content -> content.state().sequence() < oldest.sequence()).orElse(true)) {
+      dropped = Math.max(dropped, oldest.header().baseIndex());
+    }
+    for (Segment file : files.values()) {
+      dropped = Math.max(dropped, file.header().reset() ? file.header().baseIndex() : 0);
+    }
+    if (dropped > index) {
+      throw new LogContradictionException(
+          "the checkpoint %s, which ends at entry %d, is older than the WAL in %s, which begins after entry %d%s"
+              .formatted(manifest, index, directory, dropped, OLDER_DATA));
+    }
+    return reaches && files.size() == numbers.getLast() - numbers.getFirst() + 1;
+  }
+
+  /** Refuses to repair files that disagree, and returns the state copy if a repair can trust it. */
+  Optional<StateCopy.Content> copyForRepair() throws IOException {
+    for (Segment file : files.values()) {
+      Segment next = files.get(file.sequence() + 1);
+      if (next != null
+          && next.header().previousEnd() != 0
+          && compare(file, next.header().previousEnd(), next.header().previousCrc()).fit
+              == Fit.OTHER_RECORDS) {
+        throw new LogContradictionException(
+            "the WAL file " + next.path() + " does not continue " + file.path() + FOREIGN);
+      }
+      if (known.isPresent() && outdates(file, known.get())) {
+        if (copy.isForced()) {
+          return Optional.empty();
+        }
+        throw new LogContradictionException(
+            copy.path() + " is older than the WAL file " + file.path() + OLDER_DATA);
+      }
+    }
+    return known;
+  }
+
+  /**
+   * Whether the file has a change of the state that the copy lacks, and was written to again after
+   * that change was durable. The copy is fsynced in between, so no crash leaves that behind.
+   */
+  private boolean outdates(Segment file, StateCopy.Content content) throws IOException {
+    StateCopy.State state = content.state();
+    boolean later = file.sequence() > state.sequence();
+    if (!later && (file.sequence() < state.sequence() || file.header().tag() != state.tag())) {
+      return false;
+    }
+    long from = later ? SegmentHeader.BYTES : content.mark().offset();
+    long changedAt = later ? from : Long.MAX_VALUE;
+    try (SegmentReader reader = SegmentReader.open(disk, file)) {
+      for (long at = reader.readFrom(from);
+          at >= 0 && reader.type() != RecordFormat.Type.END;
+          at = reader.readFrom(reader.next())) {
+        if (reader.forced() > changedAt) {
+          return true;
+        }
+        changedAt = changes(reader, state) ? Math.min(changedAt, at) : changedAt;
+      }
+    }
+    return false;
+  }
+
+  private static boolean changes(SegmentReader reader, StateCopy.State state) {
+    ByteBuffer in = reader.payload();
+    return switch (reader.type()) {
+      case STATE -> {
+        HardState found = RecordFormat.getState(in);
+        yield found.term() != state.term() || found.vote() != state.vote();
+      }
+      case ENTRIES ->
+          RecordFormat.entryTerm(in.position(RecordFormat.ENTRIES_HEADER_BYTES))
+              > state.terms().getLast().term();
+      case TRUNCATE, END -> false;
+    };
+  }
+
+  /** Follows the chain of records to {@code end}. A {@code checksum} of 0 is unknown. */
+  private Comparison compare(Segment file, long end, int checksum) throws IOException {
+    long at = SegmentHeader.BYTES;
+    int chain = file.header().seed();
+    long lastIndex = file.header().baseIndex();
+    try (SegmentReader reader = SegmentReader.open(disk, file)) {
+      for (; at < end && reader.read(at) && reader.previous() == chain; at = reader.next()) {
+        ByteBuffer in = reader.payload();
+        switch (reader.type()) {
+          case ENTRIES -> lastIndex = in.getLong() + in.getInt() - 1;
+          case TRUNCATE -> lastIndex = in.getLong();
+          case STATE -> {}
+          case END -> {
+            return new Comparison(Fit.OTHER_RECORDS, lastIndex);
+          }
+        }
+        chain = reader.crc();
+      }
+      if (at >= end) {
+        return new Comparison(
+            at == end && (checksum == 0 || checksum == chain) ? Fit.SAME : Fit.OTHER_RECORDS,
+            lastIndex);
+      }
+      // A disk loses whole sectors, so only an end within a sector shows that nothing followed.
+      boolean ends = at % SECTOR_BYTES != 0 && reader.isUnwrittenFrom(at, chain);
+      return new Comparison(ends ? Fit.ENDS_EARLIER : Fit.DAMAGED, lastIndex);
+    }
+  }
+}
