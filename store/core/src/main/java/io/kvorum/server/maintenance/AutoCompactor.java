@@ -70,7 +70,7 @@ public final class AutoCompactor implements Runnable {
       return;
     }
     samples.add(new Sample(now, current));
-    if (now - nextNanos < 0) {
+    if (now - nextNanos < 0 || now - samples.getFirst().nanos < retention) {
       return;
     }
     while (samples.size() > 1 && now - secondOldest().nanos >= retention) {

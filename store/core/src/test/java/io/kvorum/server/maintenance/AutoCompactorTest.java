@@ -139,4 +139,15 @@ class AutoCompactorTest {
     assertThat(compacted).hasSize(1);
     assertThat(revision - compacted.getFirst()).isGreaterThanOrEqualTo(54);
   }
+
+  /** It does not run on a standby, or while the process is paused. */
+  @Test
+  void time_in_which_it_did_not_run_does_not_shorten_the_retention() {
+    AutoCompactor compactor = compactor(false, 60 * MINUTE);
+    now += 600 * MINUTE;
+    pass(compactor, 60);
+    assertThat(compacted).isEmpty();
+    pass(compactor, 6);
+    assertThat(compacted).containsExactly(revision - 60);
+  }
 }
