@@ -20,6 +20,15 @@ tests:
   - expr: sum by (alertname, pod) (ALERTS{alertname=~"KvorumRepair.*",alertstate="firing"})
     eval_time: 6m
     exp_samples: [{labels: '{alertname="KvorumRepairStuck",pod="kv-1"}', value: 1}]
+- name: a clock that is more than a second behind fires an alert
+  interval: 1m
+  input_series:
+  - {series: 'kvorum_peer_clock_offset_seconds{namespace="shop",service="kv-metrics",pod="kv-0"}', values: 0.5x6}
+  - {series: 'kvorum_peer_clock_offset_seconds{namespace="shop",service="kv-metrics",pod="kv-1"}', values: -2x6}
+  promql_expr_test:
+  - expr: sum by (pod) (ALERTS{alertname="KvorumClockOffset",alertstate="firing"})
+    eval_time: 6m
+    exp_samples: [{labels: '{pod="kv-1"}', value: 1}]
 - name: a member without disk space fires an alert
   interval: 1m
   input_series:

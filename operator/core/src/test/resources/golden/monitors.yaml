@@ -99,6 +99,14 @@
         for: "1m"
         labels:
           severity: "critical"
+      - alert: "KvorumClockOffset"
+        annotations:
+          summary: "The clocks of two members of kv differ."
+        expr: "abs(kvorum_peer_clock_offset_seconds{namespace=\"shop\",service=\"\
+          kv-metrics\"}) > 1"
+        for: "5m"
+        labels:
+          severity: "warning"
       - alert: "KvorumRepairsRepeat"
         annotations:
           summary: "A member of kv has had damaged data more than once in 7 days,\

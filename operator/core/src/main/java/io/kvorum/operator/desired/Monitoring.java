@@ -59,6 +59,9 @@ public final class Monitoring {
                 "KvorumMemberOutOfSpace", "kvorum_space_exhausted" + jobs + " == 1", "1m", "critical",
                 "A member of " + name + " has stopped replicating, because its volume is full."),
             alert(
+                "KvorumClockOffset", "abs(kvorum_peer_clock_offset_seconds" + jobs + ") > 1", "5m", "warning",
+                "The clocks of two members of " + name + " differ."),
+            alert(
                 "KvorumRepairsRepeat", "kvorum_repair_incidents" + jobs + " > 1", "0m", "warning",
                 "A member of " + name + " has had damaged data more than once in 7 days, so its disk is probably failing."),
             alert(

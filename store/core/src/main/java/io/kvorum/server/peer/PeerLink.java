@@ -358,8 +358,18 @@ final class PeerLink {
     }
     ClientCall<ProbeRequest, ProbeResponse> call = to.newCall(PeerGrpc.getProbeMethod(), CallOptions.DEFAULT.withDeadlineAfter(PROBE_MILLIS, TimeUnit.MILLISECONDS));
     long began = System.nanoTime();
+    long sentMillis = System.currentTimeMillis();
     call.start(
         new ClientCall.Listener<>() {
+          @Override
+          public void onMessage(ProbeResponse response) {
+            counts.clock.measured(sentMillis, response.getUnixMillis(), System.currentTimeMillis());
+            counts.clock.takeWarning(System.nanoTime()).ifPresent(
+                millis -> LOG.warn(
+                    "prober found high clock drift", "remote-peer-id", MemberIds.hex(id), "clock-drift", millis + "ms",
+                    "advice", "synchronize the clocks, because restores to a time, certificates and JWTs depend on them"));
+          }
+
           @Override
           public void onClose(Status status, Metadata trailers) {
             if (status.isOk()) {

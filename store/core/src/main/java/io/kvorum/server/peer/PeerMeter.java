@@ -28,6 +28,7 @@ final class PeerMeter implements MetricSource {
     final LongAdder receivedFailures = new LongAdder();
     final LongAdder disconnects = new LongAdder();
     final Histogram roundTrips = new Histogram(ROUND_TRIP_FIRST_SECONDS, ROUND_TRIP_BOUNDS);
+    final ClockOffset clock = new ClockOffset();
     final Transfers sent = new Transfers();
     final Transfers received = new Transfers();
 
@@ -102,6 +103,9 @@ final class PeerMeter implements MetricSource {
                 out.gauge("etcd_network_known_peers", known, pair, 1)
                     .gauge("etcd_network_active_peers", "The current number of active peer connections.", pair, peer.active ? 1 : 0)
                     .counter("etcd_network_disconnected_peers_total", "The total number of disconnected peers.", pair, peer.disconnects.sum());
+              }
+              if (peer.known && peer.active) {
+                peer.clock.collect(out, MetricsText.labels("To", remote));
               }
               traffic(out, peer, MetricsText.labels("To", remote), MetricsText.labels("From", remote));
             });

@@ -148,10 +148,9 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     observer.onCompleted();
   }
 
-  /** Only how long it takes counts. */
   @Override
   public void probe(ProbeRequest request, StreamObserver<ProbeResponse> observer) {
-    observer.onNext(ProbeResponse.getDefaultInstance());
+    observer.onNext(ProbeResponse.newBuilder().setUnixMillis(System.currentTimeMillis()).build());
     observer.onCompleted();
   }
 

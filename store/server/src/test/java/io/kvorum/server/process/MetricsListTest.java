@@ -247,6 +247,7 @@ class MetricsListTest {
       }
     }
     assertThat(page.value("grpc_server_handling_seconds_bucket", "grpc_method", "Put", "grpc_type", "unary", "le", "+Inf")).isEqualTo(2);
+    assertThat(page.value("kvorum_peer_clock_offset_seconds")).isZero();
     assertThat(page.value("etcd_network_peer_round_trip_time_seconds_bucket", "le", "+Inf")).isPositive();
     assertThat(page.value("etcd_network_peer_round_trip_time_seconds_bucket", "le", "3.2768")).isPositive();
     for (String name : List.of("etcd_disk_wal_fsync_duration_seconds_bucket", "etcd_disk_backend_commit_duration_seconds_bucket")) {
