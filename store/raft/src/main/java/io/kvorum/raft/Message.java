@@ -36,6 +36,12 @@ public record Message(
     return new Message(type, from, to, term, logTerm, index, newCommit, reject, rejectHint, context, entries, snapshot);
   }
 
+  /** Gives all entries this time. Their data is shared, not copied. */
+  public Message withEntryTime(long timeMillis) {
+    List<Entry> stamped = entries.stream().map(entry -> new Entry(entry.term(), entry.index(), entry.type(), timeMillis, entry.data())).toList();
+    return new Message(type, from, to, term, logTerm, index, commit, reject, rejectHint, context, stamped, snapshot);
+  }
+
   public Message withoutEntries() {
     return new Message(type, from, to, term, logTerm, index, commit, reject, rejectHint, context, List.of(), snapshot);
   }

@@ -6,6 +6,7 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.protocol.etcdserverpb.LeaseCheckpointRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseGrantRequest;
 import io.kvorum.protocol.internal.MachineState;
+import io.kvorum.raft.ProposalGuard;
 import java.util.List;
 
 /** The replicated leases, as apply sees them. */
@@ -46,4 +47,9 @@ public interface LeaseState extends MachinePart, LeaseKeys {
 
   /** Rebuilds all attachments from the store after {@link #restore}. */
   void rebuildAttachments(MvccStore store);
+
+  /** Returns a guard that keeps the leader's decisions about a lease from reaching a later lease with the same id. */
+  default ProposalGuard proposalGuard() {
+    return ProposalGuard.NONE;
+  }
 }

@@ -11,6 +11,7 @@ import io.kvorum.protocol.internal.MemberContext;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.Membership;
 import io.kvorum.raft.MembershipChange;
+import io.kvorum.raft.ProposalGuard;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.raft.SnapshotMeta;
 import io.kvorum.raft.node.StateMachine;
@@ -148,6 +149,11 @@ public final class Machine implements StateMachine {
     writes.reset();
     standby.announce();
     appliedIndex = checkpoint.index();
+  }
+
+  @Override
+  public ProposalGuard proposalGuard() {
+    return parts.leases().proposalGuard();
   }
 
   @Override

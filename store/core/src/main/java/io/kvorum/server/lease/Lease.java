@@ -102,6 +102,10 @@ final class Lease {
     checkpointBase = now;
   }
 
+  boolean isCheckpointing() {
+    return checkpointing;
+  }
+
   void checkpointInDoubt() {
     checkpointInDoubt = true;
   }

@@ -8,6 +8,7 @@ import io.kvorum.protocol.etcdserverpb.LeaseCheckpointRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseGrantRequest;
 import io.kvorum.protocol.internal.MachineState;
 import io.kvorum.protocol.internal.StoredLease;
+import io.kvorum.raft.ProposalGuard;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.server.apply.LeaseState;
 import io.kvorum.server.metrics.Histogram;
@@ -87,6 +88,11 @@ public final class Lessor implements LeaseState, MetricSource {
   /** Runs on the raft thread or the peer port after each change of role or term. Must not block. */
   void onLeadership(Runnable listener) {
     leadershipListener = listener;
+  }
+
+  @Override
+  public ProposalGuard proposalGuard() {
+    return new LeaseReuseGuard(this);
   }
 
   @Override

@@ -13,6 +13,7 @@ import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryType;
 import io.kvorum.raft.Membership;
 import io.kvorum.raft.MembershipChange;
+import io.kvorum.raft.ProposalGuard;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.raft.Role;
 import io.kvorum.server.apply.Alarms;
@@ -49,6 +50,9 @@ final class LeaseRig implements Proposals, WaitingCalls, LinearizableReads {
   final Machine machine = new Machine(new Machine.Parts(store, lessor, new ModelMembers(), new Alarms(), new AuthState()), this, List.of());
   volatile RaftStatus status = status(Role.FOLLOWER, 1, 0, 0, 0);
   final Kernel kernel = new Kernel(0xc, 0xa, store, () -> status, this, this, LIMITS);
+  final ProposalGuard guard = machine.proposalGuard();
+  /** Runs once, between the next decision of the leader and its append. */
+  Runnable beforeAppend = () -> {};
   boolean batching;
   final LeaseKeeper keeper = new LeaseKeeper(lessor, kernel, Runnable::run, () -> batching);
 
@@ -126,6 +130,7 @@ final class LeaseRig implements Proposals, WaitingCalls, LinearizableReads {
     }
     waiting.put(nextId, completion);
     LogRequest entry = request.setHeader(request.getHeader().toBuilder().setId(nextId++)).build();
+    guard.appended(new Entry(status.term(), machine.appliedIndex() + held.size() + 1, EntryType.NORMAL, 0, entry.toByteArray()), machine.appliedIndex());
     if (holdProposals) {
       held.add(entry);
     } else {
@@ -135,7 +140,10 @@ final class LeaseRig implements Proposals, WaitingCalls, LinearizableReads {
 
   @Override
   public synchronized <T> void proposeAsLeader(long term, LogRequest.Builder request, Completion<T> completion) {
-    if (status.isLeader() && status.term() == term) {
+    Runnable overtaking = beforeAppend;
+    beforeAppend = () -> {};
+    overtaking.run();
+    if (status.isLeader() && status.term() == term && !guard.isStale(request.build().toByteArray(), machine.appliedIndex())) {
       propose(request, completion);
     } else {
       completion.failed(EtcdError.NOT_LEADER.exception());

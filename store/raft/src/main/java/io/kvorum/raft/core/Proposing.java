@@ -3,6 +3,7 @@ package io.kvorum.raft.core;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryType;
 import io.kvorum.raft.Message;
+import io.kvorum.raft.ProposalGuard;
 import io.kvorum.raft.Role;
 import io.kvorum.raft.core.RaftCore.MembershipProposal;
 import java.util.ArrayList;
@@ -23,6 +24,7 @@ final class Proposing {
   private final Parts parts;
   private long uncommittedBytes;
   private long countedTo;
+  ProposalGuard guard = ProposalGuard.NONE;
 
   Proposing(Parts parts) {
     this.parts = parts;
@@ -90,6 +92,7 @@ final class Proposing {
   void append(EntryType type, byte[] data, long nowMillis) {
     Entry entry = new Entry(parts.roles.term(), parts.log.lastIndex() + 1, type, nowMillis, data);
     parts.log.append(entry);
+    guard.appended(entry, parts.log.applied());
     parts.memberships.appended(entry);
     parts.replication.appended();
     uncommittedBytes += entry.sizeBytes();

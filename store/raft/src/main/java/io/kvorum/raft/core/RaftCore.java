@@ -6,6 +6,7 @@ import io.kvorum.raft.LogView;
 import io.kvorum.raft.Membership;
 import io.kvorum.raft.MembershipChange;
 import io.kvorum.raft.Message;
+import io.kvorum.raft.ProposalGuard;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.raft.RepairStatus;
 import io.kvorum.raft.Role;
@@ -202,12 +203,22 @@ public final class RaftCore {
 
   /** Appends the request only if this member is the leader of {@code term} and takes proposals now. It is never forwarded. */
   public boolean proposeAsLeader(long term, byte[] request, long nowMillis) {
-    return leads(term) && propose(List.of(request), nowMillis);
+    return leads(term) && !parts.proposing.guard.isStale(request, parts.log.applied()) && propose(List.of(request), nowMillis);
   }
 
   /** As {@link #proposeAsLeader}, for a membership change. */
   public boolean proposeMembershipAsLeader(long term, MembershipChange change, long nowMillis) {
     return leads(term) && proposeMembership(change, nowMillis) == MembershipProposal.ACCEPTED;
+  }
+
+  /** Sets the guard, before the first tick. */
+  public void guardProposals(ProposalGuard guard) {
+    parts.proposing.guard = guard;
+  }
+
+  /** Whether a leader's driver must keep this request back for now; see {@link ProposalGuard#delays}. */
+  public boolean delays(byte[] request) {
+    return parts.proposing.guard.delays(request);
   }
 
   private boolean leads(long term) {

@@ -120,7 +120,7 @@ final class ProposalQueue {
     long nowMillis = time.wallMillis();
     for (int left = kept.size(); left > 0; left--) {
       Proposal proposal = kept.remove();
-      if (core.takesProposals() && fits.test(proposal.request) && core.propose(List.of(proposal.request), nowMillis)) {
+      if (core.takesProposals() && !core.delays(proposal.request) && fits.test(proposal.request) && core.propose(List.of(proposal.request), nowMillis)) {
         release(proposal.request);
       } else {
         kept.add(proposal);

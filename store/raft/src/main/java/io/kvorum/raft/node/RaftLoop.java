@@ -1,5 +1,6 @@
 package io.kvorum.raft.node;
 
+import io.kvorum.raft.EntryType;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.Message;
 import io.kvorum.raft.RaftStatus;
@@ -240,9 +241,8 @@ final class RaftLoop {
     int left = MESSAGES_PER_ROUND;
     for (Message message = inbox.messages().poll(); message != null; message = --left > 0 ? inbox.messages().poll() : null) {
       inbox.messageBytes().addAndGet(-RaftDriver.sizeOf(message));
-      if (message.type() == Message.Type.PROPOSE && (!core.takesProposals() || throttle.hasBacklog() || !throttle.admitsProposals(message))) {
-        // Leadership is on its way, or was ours when it was sent, or disk space is short: it waits as our own proposals do, rather than leave its proposer to a time-out.
-        inbox.proposals().keep(message);
+      if (message.type() == Message.Type.PROPOSE) {
+        takeForwarded(message);
       } else if (throttle.admits(message)) {
         core.step(message);
       }
@@ -252,6 +252,17 @@ final class RaftLoop {
     }
     for (Control control = inbox.controls().poll(); control != null; control = inbox.controls().poll()) {
       control.action.run();
+    }
+  }
+
+  private void takeForwarded(Message message) {
+    if (!core.takesProposals() || throttle.hasBacklog() || !throttle.admitsProposals(message)
+        || message.entries().stream().anyMatch(entry -> entry.type() == EntryType.NORMAL && core.delays(entry.data()))) {
+      // Leadership is on its way, or was ours when it was sent, or disk space is short: it waits as our own proposals do, rather than leave its proposer to a time-out.
+      inbox.proposals().keep(message);
+    } else {
+      // A restore to a time relies on one clock. The sender's own time is only for a leader of an earlier release.
+      core.step(message.withEntryTime(time.wallMillis()));
     }
   }
 

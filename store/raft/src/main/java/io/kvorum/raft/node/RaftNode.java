@@ -34,7 +34,7 @@ public interface RaftNode extends AutoCloseable {
    * Proposes something that only the leader of {@code term} may decide. The entry is appended in that term or not at all: it is never held back or
    * forwarded. Such proposals keep their order among themselves.
    *
-   * @param dropped runs, on any thread, if the entry is not appended: this member does not lead that term, is transferring leadership, or has no room
+   * @param dropped runs, on any thread, if the entry is not appended: this member does not lead that term, is transferring leadership, has no room, or its {@link io.kvorum.raft.ProposalGuard} objects
    */
   ProposeResult proposeAsLeader(long term, byte[] request, Runnable dropped);
 

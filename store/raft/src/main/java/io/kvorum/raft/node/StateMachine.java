@@ -3,6 +3,7 @@ package io.kvorum.raft.node;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.Membership;
 import io.kvorum.raft.MembershipChange;
+import io.kvorum.raft.ProposalGuard;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.raft.SnapshotMeta;
 import java.io.IOException;
@@ -64,4 +65,9 @@ public interface StateMachine {
    * Called with a crash-safe order: when it returns, a restart finds the new state.
    */
   void install(SnapshotMeta meta, Path directory) throws IOException;
+
+  /** Called once. Unlike the other methods, the guard may run while entries are being applied. */
+  default ProposalGuard proposalGuard() {
+    return ProposalGuard.NONE;
+  }
 }

@@ -4,7 +4,9 @@ import static io.kvorum.raft.node.TestCluster.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.raft.Entry;
 import io.kvorum.raft.MembershipChange;
+import io.kvorum.raft.ProposalGuard;
 import io.kvorum.raft.node.TestCluster.Member;
 import java.nio.file.Path;
 import java.util.Set;
@@ -54,6 +56,52 @@ class LeaderProposalTest {
               "as a follower",
               "a membership change",
               "as the leader of a later term");
+    }
+  }
+
+  @Test
+  void aForwardedEntryHasTheLeadersTime() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, true).start(3)) {
+      Member leader = cluster.awaitLeader();
+      Member follower = cluster.follower();
+      follower.propose("forwarded");
+      long index = follower.log.lastIndex();
+      assertThat(follower.log.entries(index, index + 1, 1).getFirst().timeMillis())
+          .isEqualTo(TestCluster.WALL_MILLIS + leader.id);
+    }
+  }
+
+  @Test
+  void theGuardDelaysRequestsOfAllMembersAndDropsStaleDecisions() throws Exception {
+    Set<String> appended = ConcurrentHashMap.newKeySet();
+    try (TestCluster cluster = new TestCluster(directory, true)) {
+      cluster.guard =
+          new ProposalGuard() {
+            @Override
+            public boolean delays(byte[] request) {
+              return new String(request, UTF_8).equals("late") && !appended.contains("decision");
+            }
+
+            @Override
+            public boolean isStale(byte[] decision, long appliedIndex) {
+              return appended.contains(new String(decision, UTF_8));
+            }
+
+            @Override
+            public void appended(Entry entry, long appliedIndex) {
+              appended.add(new String(entry.data(), UTF_8));
+            }
+          };
+      Member leader = cluster.start(3).awaitLeader();
+      Member follower = cluster.follower();
+      leader.node.propose("late".getBytes(UTF_8));
+      follower.node.propose("late".getBytes(UTF_8));
+      follower.propose("early");
+      decide(leader, leader.node.status().term(), "early");
+      decide(leader, leader.node.status().term(), "decision");
+      await("all are applied", () -> leader.machine.published().size() >= 4);
+      assertThat(cluster.awaitSame()).containsExactly("early", "decision", "late", "late");
+      assertThat(dropped).containsExactly("early");
     }
   }
 }

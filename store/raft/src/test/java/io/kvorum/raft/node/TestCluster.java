@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.raft.FailPoint;
 import io.kvorum.raft.Membership;
 import io.kvorum.raft.Message;
+import io.kvorum.raft.ProposalGuard;
 import io.kvorum.raft.SnapshotMeta;
 import io.kvorum.raft.core.RaftConfig;
 import io.kvorum.raft.log.Disk;
@@ -35,6 +36,9 @@ import java.util.logging.Logger;
 
 /** Members in one process, joined by a network in memory. */
 final class TestCluster implements AutoCloseable {
+  /** Each member's wall clock stands at this time plus its id. */
+  static final long WALL_MILLIS = 1_700_000_000_000L;
+
   static final int TICK_MILLIS = 20;
   static final int ELECTION_TICKS = 30;
   private static final long DEADLINE_SECONDS = 30;
@@ -71,6 +75,7 @@ final class TestCluster implements AutoCloseable {
         log = SegmentedLog.open(directory.resolve("log-" + id), logOptions.withDisk(disk).withFailPoint(hang));
         machine = new ToyMachine(store, checkpointBytes);
         machine.failPoint = hang;
+        machine.guard = guard;
         Random jitter = new Random(id * 31 + starts++);
         TimeSource time =
             new TimeSource() {
@@ -81,7 +86,7 @@ final class TestCluster implements AutoCloseable {
 
               @Override
               public long wallMillis() {
-                return 1_700_000_000_000L;
+                return WALL_MILLIS + id;
               }
             };
         RaftConfig config = new RaftConfig(id, ELECTION_TICKS, 1, 1 << 20, 16 << 20, 512, 256 << 20, 16 << 20);
@@ -148,6 +153,7 @@ final class TestCluster implements AutoCloseable {
   LogOptions logOptions = LogOptions.defaults().withSegmentBytes(16 << 10, 64 << 10);
   DriverOptions driverOptions =
       DriverOptions.of(TICK_MILLIS, (long) TICK_MILLIS * ELECTION_TICKS).withInitialTicks(ELECTION_TICKS - 1).withTimes(7000, 200);
+  ProposalGuard guard = ProposalGuard.NONE;
   long checkpointBytes = Long.MAX_VALUE;
 
   TestCluster(Path directory, boolean faulty) {

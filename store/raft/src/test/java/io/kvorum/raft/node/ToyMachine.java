@@ -4,6 +4,7 @@ import io.kvorum.raft.Entry;
 import io.kvorum.raft.FailPoint;
 import io.kvorum.raft.Membership;
 import io.kvorum.raft.MembershipChange;
+import io.kvorum.raft.ProposalGuard;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.raft.SnapshotMeta;
 import java.io.IOException;
@@ -144,5 +145,12 @@ final class ToyMachine implements StateMachine {
     applied = meta.index();
     membership = meta.membership();
     published = List.copyOf(commands);
+  }
+
+  ProposalGuard guard = ProposalGuard.NONE;
+
+  @Override
+  public ProposalGuard proposalGuard() {
+    return guard;
   }
 }
