@@ -157,7 +157,7 @@ func (w *world) comesAndGoes(d deployed) error {
 // bundled installs the operator without Helm, calls do, and uninstalls the operator.
 func (w *world) bundled(do func() error) error {
 	bundle := filepath.Join(w.root, "charts", "bundle.yaml")
-	if err := w.tool("kubectl", "apply", "--server-side", "-f", bundle); err != nil {
+	if err := w.tool("kubectl", "apply", "--server-side", "-f", filepath.Join(w.root, "charts", "namespace.yaml"), "-f", bundle); err != nil {
 		return err
 	}
 	if err := w.tool("kubectl", "-n", operatorNamespace, "rollout", "status", "deployment/kvorum-operator", "--timeout=3m"); err != nil {
@@ -166,7 +166,10 @@ func (w *world) bundled(do func() error) error {
 	if err := do(); err != nil {
 		return err
 	}
-	return w.tool("kubectl", "delete", "-f", bundle, "--timeout=3m")
+	if err := w.tool("kubectl", "delete", "-f", bundle, "--cascade=foreground", "--timeout=3m"); err != nil {
+		return err
+	}
+	return w.tool("kubectl", "wait", "--for=jsonpath={.status.phase}=Active", "namespace/"+operatorNamespace)
 }
 
 // fromNothing installs the operator without its CRDs, which it must have created by the time it is ready.

@@ -13,4 +13,9 @@ class BundleTest {
   void deletingTheBundleDeletesNoKind() throws IOException {
     assertThat(Files.readString(Path.of("../../charts/bundle.yaml"))).contains("kind: Deployment").doesNotContain("CustomResourceDefinition");
   }
+
+  @Test
+  void deletingTheBundleDeletesNoNamespaceAndNoPvc() throws IOException {
+    assertThat(Files.readAllLines(Path.of("../../charts/bundle.yaml"))).doesNotContain("kind: Namespace", "kind: PersistentVolumeClaim");
+  }
 }
