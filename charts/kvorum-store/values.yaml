@@ -8,7 +8,7 @@ store:
   digest: ""
 
 # What a member does when its volume is empty. Changing this value restarts no member.
-#   bootstrap   It creates a new cluster with the other members.
+#   bootstrap   It creates a new cluster, if all other members run with empty volumes too.
 #   refuse      It does not start.
 #   join        It joins the running cluster, after `etcdctl member add`.
 #   auto        bootstrap for a new cluster, and refuse after an upgrade has found a complete one.

@@ -87,6 +87,9 @@ refuses "but the PVCs are" "${stopped[@]}" --set etcd.replicaCount=5
 refuses "would start an empty cluster" "${stopped[@]}" --set etcd.nameOverride=other
 renders "empty-volume: bootstrap" "${stopped[@]}" --set etcd.nameOverride=other,etcd.emptyVolume=bootstrap
 
+# Without access to the cluster the mode stays bootstrap, so the members must protect themselves.
+renders 'ETCD_INITIAL_CLUSTER_WAIT_FOR_ALL: "true"'
+
 # Later upgrades
 own=("${running[@]}" --set-string "$live.spec.selector.matchLabels.kvorum\.io/members=3")
 before='global.cluster.ConfigMap.shop-etcd-bootstrap.metadata.annotations.kvorum\.io/empty-volume'

@@ -26,3 +26,4 @@ metadata: {{- include "kvorum-store.metadata" (dict "root" . "name" $name "annot
 data:
   ETCD_INITIAL_CLUSTER: {{ join "," $members | quote }}
   ETCD_INITIAL_CLUSTER_STATE: {{ eq $mode "join" | ternary "existing" "new" }}
+  ETCD_INITIAL_CLUSTER_WAIT_FOR_ALL: "true"

@@ -92,6 +92,7 @@ metadata:
 data:
   ETCD_INITIAL_CLUSTER: "shop-etcd-0=https://shop-etcd-0.shop-etcd-headless.demo.svc.cluster.local:2380,shop-etcd-1=https://shop-etcd-1.shop-etcd-headless.demo.svc.cluster.local:2380,shop-etcd-2=https://shop-etcd-2.shop-etcd-headless.demo.svc.cluster.local:2380"
   ETCD_INITIAL_CLUSTER_STATE: new
+  ETCD_INITIAL_CLUSTER_WAIT_FOR_ALL: "true"
 ---
 # Source: parent/charts/etcd/templates/extra.yaml
 apiVersion: v1

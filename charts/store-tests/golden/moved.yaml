@@ -83,6 +83,7 @@ metadata:
 data:
   ETCD_INITIAL_CLUSTER: "empty-volume-refused-0=http://shop-etcd-0.shop-etcd-headless.demo.svc.cluster.local:2380,empty-volume-refused-1=http://shop-etcd-1.shop-etcd-headless.demo.svc.cluster.local:2380,empty-volume-refused-2=http://shop-etcd-2.shop-etcd-headless.demo.svc.cluster.local:2380"
   ETCD_INITIAL_CLUSTER_STATE: new
+  ETCD_INITIAL_CLUSTER_WAIT_FOR_ALL: "true"
 ---
 # Source: parent/templates/client.yaml
 apiVersion: v1

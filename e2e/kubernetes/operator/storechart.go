@@ -16,6 +16,8 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"kvorum.io/e2e/harness/suite"
 )
 
 // storeValues are a parent chart's values for charts/kvorum-store. They name etcd's image and have keys of the parent, as those of APISIX do.
@@ -214,8 +216,41 @@ func storeChart(w *world) error {
 		}
 		summary, lost := load.finish()
 		note("rolling update: %s", summary)
-		return errors.Join(err, lost)
+		if err := errors.Join(err, lost); err != nil {
+			return err
+		}
+		return b.loseMajority(settings)
 	})
+}
+
+// loseMajority empties two volumes while the third member is down, in the mode that helm template renders.
+func (b *parentRelease) loseMajority(settings []string) error {
+	scale := func(replicas string) error {
+		return b.tool("kubectl", "-n", b.namespace, "scale", "statefulset", dependencyName, "--replicas="+replicas)
+	}
+	emptiedLog := func(text string) error {
+		return await("the emptied members log "+text, 3*time.Minute, func() error {
+			for _, pod := range []string{dependencyName + "-0", dependencyName + "-1"} {
+				if log := b.logs(b.namespace, pod); !strings.Contains(log, text) {
+					return fmt.Errorf("the log of %s: %s", pod, log)
+				}
+			}
+			return nil
+		})
+	}
+	return suite.InOrder(
+		func() error { return b.rollOut(append(settings, "logLevel=warn", "emptyVolume=bootstrap")...) },
+		func() error { return scale("0") },
+		func() error {
+			return b.tool("kubectl", "-n", b.namespace, "wait", "--for=delete", "pod/"+dependencyName+"-2", "--timeout=2m")
+		},
+		func() error {
+			return b.tool("kubectl", "-n", b.namespace, "delete", "pvc", "data-"+dependencyName+"-0", "data-"+dependencyName+"-1")
+		},
+		func() error { return scale("2") },
+		func() error { return emptiedLog(`"waiting-for":["` + dependencyName + `-2"]`) },
+		func() error { return scale("3") },
+		func() error { return emptiedLog("has already been bootstrapped") })
 }
 
 // makeCertificate creates the Secret "tls". Its self-signed certificate is that of the CA, the members and the clients.

@@ -53,6 +53,11 @@ public record ServerConfig(
     return StandbyConfig.of(options.given());
   }
 
+  /** Whether a new cluster needs all of its members, and not only a majority. */
+  public boolean waitsForAllFounders() {
+    return !cluster.existing() && "true".equals(options.given().get("initial-cluster-wait-for-all"));
+  }
+
   /** Returns the feature levels that --feature-level and --batch-lease-expiries ask for. */
   public List<Integer> requestedFeatureLevels() {
     int level = (int) GoSyntax.integer(options.given().getOrDefault("feature-level", "0"), BigInteger.ZERO, BigInteger.valueOf(Integer.MAX_VALUE));

@@ -90,12 +90,13 @@ final class Consensus {
     lostData =
         new LostDataGuard(directory.member(), members, log.lastIndex() > 0, failure::complete);
     space = new MemberSpace(replica, log, directory.log(), this::status, limits.electionMillis());
+    boolean founding = config.waitsForAllFounders() && lostData.isUnannounced();
     transport =
         new PeerTransport(
             identity,
             network.channels(),
             network.loop(),
-            space.reporting(lostData),
+            space.reporting(founding ? new FoundingGuard(lostData, genesis) : lostData),
             () -> failure.complete(new RemovedException(id)));
     node =
         new RaftOpener(config, genesis, opened, replica, lostData)

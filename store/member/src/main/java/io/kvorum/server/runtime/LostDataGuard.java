@@ -69,6 +69,11 @@ final class LostDataGuard implements MessageGuard {
     this.unannounced = Files.exists(directory.resolve(UNANNOUNCED));
   }
 
+  /** Whether this member began empty, and has never had a leader. */
+  boolean isUnannounced() {
+    return unannounced;
+  }
+
   /** Marks the empty directory of a new member. */
   static void markUnannounced(Path directory) throws IOException {
     PrivateFiles.replace(directory.resolve(UNANNOUNCED), new byte[0]);
