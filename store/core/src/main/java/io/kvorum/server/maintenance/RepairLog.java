@@ -1,10 +1,12 @@
 package io.kvorum.server.maintenance;
 
+import io.kvorum.files.WriteGuard;
 import io.kvorum.protocol.v1.Repair;
 import io.kvorum.protocol.v1.Repairs;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -83,8 +85,9 @@ public final class RepairLog implements MetricSource {
   }
 
   /** Returns a log that keeps its history in this file, as far as the disk allows. */
-  public static RepairLog open(Path historyFile, LongSupplier currentTimeMillis) {
-    RepairHistoryFile file = new RepairHistoryFile(historyFile);
+  public static RepairLog open(Path historyFile, WriteGuard guard, LongSupplier currentTimeMillis)
+      throws IOException {
+    RepairHistoryFile file = new RepairHistoryFile(historyFile, guard);
     return new RepairLog(file.read(), file::write, currentTimeMillis);
   }
 

@@ -1,7 +1,9 @@
 package io.kvorum.server.maintenance;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
+import io.kvorum.files.WriteGuard;
 import io.kvorum.protocol.v1.Repair;
 import io.kvorum.server.maintenance.RepairLog.Part;
 import io.kvorum.server.metrics.MetricsText;
@@ -28,7 +30,7 @@ class RepairLogTest {
   }
 
   private RepairLog start() {
-    return RepairLog.open(file(), () -> nowMillis);
+    return assertDoesNotThrow(() -> RepairLog.open(file(), WriteGuard.NONE, () -> nowMillis));
   }
 
   private void pass(Duration time) {

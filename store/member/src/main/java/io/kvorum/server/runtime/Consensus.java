@@ -78,7 +78,8 @@ final class Consensus {
                 view.members().values().stream()
                     .filter(peer -> peer.id() != id)
                     .flatMap(peer -> peer.peerUrls().stream())
-                    .toList()));
+                    .toList(),
+                directory.guard()));
     current.listen(
         () -> replica.meter().warnAfter(current.get().maintenance().warningApplyDuration()));
 
@@ -88,7 +89,8 @@ final class Consensus {
     opened.storeRepairs().connect(new RepairClient(identity, network.channels()), members);
     var _ = opened.storeRepairs().reopenNeeded().thenAccept(failure::complete);
     lostData =
-        new LostDataGuard(directory.member(), members, log.lastIndex() > 0, failure::complete);
+        new LostDataGuard(
+            directory.member(), directory.guard(), members, log.lastIndex() > 0, failure::complete);
     space = new MemberSpace(replica, log, directory.log(), this::status, limits.electionMillis());
     boolean founding = config.waitsForAllFounders() && lostData.isUnannounced();
     transport =

@@ -1,5 +1,6 @@
 package io.kvorum.server.runtime;
 
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.mvcc.WorkStep;
 import io.kvorum.server.auth.OwnProposals;
 import io.kvorum.server.base.Kernel;
@@ -43,15 +44,15 @@ final class ContentChecks {
   /** Is incomplete from a conversion of etcd's directory until its check has succeeded. */
   final CompletableFuture<Void> verified = new CompletableFuture<>();
 
-  ContentChecks(
-      Consensus consensus, Services services, PeerNetwork network, MemberResources opened) {
+  ContentChecks(Consensus consensus, Services services, PeerNetwork network, MemberResources opened)
+      throws IOException {
     this.consensus = consensus;
     this.replica = consensus.replica;
     this.services = services;
     this.network = network;
     this.opened = opened;
     this.unverifiedFile = opened.directory().member().resolve(ConversionFiles.UNVERIFIED);
-    if (!Files.exists(unverifiedFile)) {
+    if (!CheckedFiles.exists(unverifiedFile)) {
       verified.complete(null);
     }
   }

@@ -1,5 +1,8 @@
 package io.kvorum.server.runtime;
 
+import io.kvorum.files.CheckedFiles;
+import io.kvorum.files.FileErrors;
+import io.kvorum.files.SetAside;
 import io.kvorum.files.WriteGuard;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.server.base.FeatureLevel;
@@ -19,6 +22,7 @@ import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,6 +30,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -39,6 +44,7 @@ import java.util.stream.Stream;
  *   <li>The directory is made and locked; a second process is refused.
  *   <li>A marker of a newer format is refused, and so is a directory with a log or a store but no marker.
  *   <li>Without a marker one is written, forced, renamed into place, and the directory is forced. A crash before leaves an empty directory.
+ *   <li>The WAL directory is locked too. {@link DirectoryCheck} then proves that the two belong together.
  * </ol>
  */
 public final class DataDirectory implements AutoCloseable {
@@ -53,6 +59,9 @@ public final class DataDirectory implements AutoCloseable {
   /** In the marker: where the log is. */
   private static final String LOG = "log";
 
+  /** In the marker: {@code member/log} is a link or a mount point. */
+  private static final String LOG_MOUNTED = "log-mounted";
+
   private static final String INSIDE = "inside";
   static final String MARKER = MarkerFile.NAME;
 
@@ -65,6 +74,11 @@ public final class DataDirectory implements AutoCloseable {
   private final Path root;
   private final Path logDirectory;
   private final DirectoryLock lock;
+
+  /** The same as {@link #lock} while the WAL directory has no lock of its own. */
+  private DirectoryLock logLock;
+
+  private Optional<Object> storeInode = Optional.empty();
   private final boolean created;
   private final List<String> warnings;
 
@@ -72,6 +86,7 @@ public final class DataDirectory implements AutoCloseable {
     this.root = root;
     this.logDirectory = logDirectory;
     this.lock = lock;
+    this.logLock = lock;
     this.created = created;
     this.warnings = warnings;
   }
@@ -94,7 +109,7 @@ public final class DataDirectory implements AutoCloseable {
   public static DataDirectory open(Path root, Path walDirectory) throws IOException, RefusedException {
     Path member = root.resolve("member");
     Path log = walDirectory == null ? member.resolve("log") : walDirectory;
-    if (Files.exists(root) && !Files.isDirectory(root)) {
+    if (CheckedFiles.exists(root) && !CheckedFiles.isDirectory(root)) {
       throw new RefusedException(root + " is not a directory");
     }
     new EtcdDirectoryGuard(root, log).requireAbsent();
@@ -111,9 +126,14 @@ public final class DataDirectory implements AutoCloseable {
       make(member.resolve("store"));
       FilePermissionFixer owners = new FilePermissionFixer();
       owners.restrictAll(member.toRealPath());
-      owners.restrict(log, name -> SegmentedLog.isOwn(name) || name.equals(EtcdDirectoryGuard.WAL_GUARD), member);
+      owners.restrict(log, DataDirectory::belongsInLog, member);
+      DataDirectory directory = new DataDirectory(root, log, channel, created, owners.warnings());
+      directory.storeInode = DirectoryLock.inode(directory.store());
+      if (!Files.isSameFile(log, member)) {
+        directory.logLock = lock(log, log.resolve(LOCK));
+      }
       opened = true;
-      return new DataDirectory(root, log, channel, created, owners.warnings());
+      return directory;
     } finally {
       if (!opened) {
         channel.close();
@@ -137,7 +157,25 @@ public final class DataDirectory implements AutoCloseable {
     }
     // A copy of a directory may lack the empty lock file. The marker then stands in, so that there is a channel to close.
     Path lock = Stream.of(LOCK, MARKER, MARKER + ".copy").map(member::resolve).filter(Files::exists).findFirst().orElseThrow();
-    return new DataDirectory(root, log, new DirectoryLock(root, lock, true), false, List.of());
+    DataDirectory directory = new DataDirectory(root, log, new DirectoryLock(root, lock, true), false, List.of());
+    try {
+      if (CheckedFiles.exists(log.resolve(LOCK)) && !Files.isSameFile(log, member)) {
+        directory.logLock = new DirectoryLock(log, log.resolve(LOCK), true);
+      }
+      new DirectoryCheck(directory).beforeReading();
+      return directory;
+    } catch (IOException | RefusedException | RuntimeException e) {
+      directory.close();
+      throw e;
+    }
+  }
+
+  private static boolean belongsInLog(String name) {
+    return SegmentedLog.isOwn(name) || WalIdentity.isOwn(name) || List.of(EtcdDirectoryGuard.WAL_GUARD, LOCK, SetAside.NAME).contains(name);
+  }
+
+  WalIdentity walIdentity() {
+    return new WalIdentity(member(), logDirectory);
   }
 
   /** Refuses a directory whose log is gone, or in which etcd has run. */
@@ -150,7 +188,7 @@ public final class DataDirectory implements AutoCloseable {
   private static void checkLog(Path root, Path member, Path log) throws IOException, RefusedException {
     String known = new MarkerFile(member).read().getProperty(LOG);
     if (known != null && !hasLog(log)) {
-      String found = Files.isDirectory(log) && !isEmpty(log, EtcdDirectoryGuard.WAL_GUARD) ? " has no log files" : " is empty";
+      String found = CheckedFiles.isDirectory(log) && !isEmpty(log, EtcdDirectoryGuard.WAL_GUARD, LOCK, WalIdentity.NAME, WalIdentity.NAME + ".copy") ? " has no log files" : " is empty";
       String place = known.equals(INSIDE) ? member.resolve("log").toString() : known;
       throw new RefusedException(root + " has its log in " + place + ", but " + log + found + "; mount the missing volume, or set --wal-dir as before");
     }
@@ -159,17 +197,15 @@ public final class DataDirectory implements AutoCloseable {
   /** Whether a log that is missing here is lost, rather than on a volume that is not mounted, and the member knows what it held. */
   private static boolean canRepairLog(Path member, Path log) throws IOException, RefusedException {
     Path known = logOf(member);
-    boolean mounted = known == null ? log.equals(member.resolve("log")) : Files.exists(log.resolve(EtcdDirectoryGuard.WAL_GUARD));
-    return mounted && Files.exists(member.resolve(WalDamage.STATE_COPY));
+    boolean mounted = known == null ? log.equals(member.resolve("log")) : CheckedFiles.exists(log.resolve(EtcdDirectoryGuard.WAL_GUARD));
+    if (known == null && new MarkerFile(member).read().containsKey(LOG_MOUNTED)) {
+      mounted &= new WalIdentity(member, log).exists();
+    }
+    return mounted && CheckedFiles.exists(member.resolve(WalDamage.STATE_COPY));
   }
 
   static boolean hasLog(Path directory) throws IOException {
-    if (!Files.isDirectory(directory)) {
-      return false;
-    }
-    try (Stream<Path> files = Files.list(directory)) {
-      return files.anyMatch(file -> SegmentedLog.isOwn(file.getFileName().toString()));
-    }
+    return CheckedFiles.list(directory).stream().anyMatch(file -> SegmentedLog.isOwn(file.getFileName().toString()));
   }
 
   /** Repairs the marker and the genesis from their copies, or the copies from them. A full disk only postpones that, because reads use whichever file is intact. */
@@ -190,7 +226,24 @@ public final class DataDirectory implements AutoCloseable {
 
   /** Notes where the log is, just before Raft starts. From then on, a first start is not undone ({@link FirstStart}). */
   public void logBegun() throws IOException, RefusedException {
+    logGuard().check();
+    if (!hasStarted(root)) {
+      walIdentity().delete();
+    }
     noteLog(member(), logDirectory);
+    try {
+      Properties content = new MarkerFile(member()).read();
+      boolean mounted = CheckedFiles.isSymbolicLink(member().resolve("log")) || (CheckedFiles.exists(member().resolve("log")) && MountPoints.contains(member().resolve("log")));
+      if (mounted ? content.setProperty(LOG_MOUNTED, "true") == null : content.remove(LOG_MOUNTED) != null) {
+        new MarkerFile(member()).write(content);
+      }
+      walIdentity().pair(new SecureRandom());
+    } catch (IOException failed) {
+      if (!FileErrors.isDiskFull(failed)) {
+        throw failed;
+      }
+      LOGGER.warn("cannot record the identity of the WAL on a full disk; the next start tries again", "wal-dir", logDirectory.toString());
+    }
   }
 
   static void noteLog(Path member, Path log) throws IOException, RefusedException {
@@ -216,11 +269,12 @@ public final class DataDirectory implements AutoCloseable {
 
   /** Whether this is the first start, or the member began empty or was converted and has not joined its cluster yet. */
   boolean awaitsFirstLeader() throws IOException, RefusedException {
-    return !hasStarted(root) || Stream.of(LostDataGuard.UNANNOUNCED, ConversionFiles.UNVERIFIED).map(member()::resolve).anyMatch(Files::exists);
+    return !hasStarted(root) || CheckedFiles.exists(member().resolve(LostDataGuard.UNANNOUNCED)) || CheckedFiles.exists(member().resolve(ConversionFiles.UNVERIFIED));
   }
 
   /** Turns the directory of a blank member into that of an unfinished first start. */
   void forgetIdentity() throws IOException {
+    walIdentity().delete();
     new MarkerFile(member()).write(newMarker());
   }
 
@@ -240,7 +294,7 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   static void make(Path directory) throws IOException {
-    if (!Files.isDirectory(directory)) {
+    if (!CheckedFiles.isDirectory(directory)) {
       try {
         Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
       } catch (NotDirectoryException e) {
@@ -257,7 +311,37 @@ public final class DataDirectory implements AutoCloseable {
 
   /** Guards the writes to {@link #member} and {@link #store}. */
   public WriteGuard guard() {
-    return lock;
+    return () -> {
+      lock.check();
+      // A missing store is damage, which a repair handles.
+      Optional<Object> found = DirectoryLock.inode(store());
+      if (found.isPresent() && !found.equals(storeInode)) {
+        throw DirectoryLock.replaced(store());
+      }
+    };
+  }
+
+  /** Guards the writes of the log, which keeps its state copy in {@link #member}. */
+  WriteGuard logGuard() {
+    return () -> {
+      lock.check();
+      if (logDirectory.equals(member().resolve("log"))) {
+        logLock.renewIfDeleted();
+      }
+      logLock.check();
+    };
+  }
+
+  /** Stops the member if a directory was replaced, because its further writes would go to files that the next start does not read. */
+  void stopIfReplaced(Consumer<Throwable> stop) {
+    try {
+      guard().check();
+      logGuard().check();
+    } catch (WriteGuard.ReplacedException replaced) {
+      stop.accept(new StartException("data directory refused", replaced.getMessage()));
+    } catch (IOException unknown) {
+      // The scrubbers log such errors.
+    }
   }
 
   /** Returns whether the directory is new. */
@@ -273,7 +357,7 @@ public final class DataDirectory implements AutoCloseable {
               + " or give a new member a WAL directory of its own");
     }
     for (Path part : List.of(member.resolve("store"), member.resolve("genesis"))) {
-      if (Files.exists(part) && (!Files.isDirectory(part) || hasVisibleFiles(part))) {
+      if (CheckedFiles.exists(part) && (!CheckedFiles.isDirectory(part) || hasVisibleFiles(part))) {
         throw new RefusedException(root + " is half-initialised: " + part + " exists, but not the marker file " + marker + "; put the whole directory back, or replace this member");
       }
     }
@@ -319,15 +403,20 @@ public final class DataDirectory implements AutoCloseable {
    * @throws RefusedException when the directory was mixed up with another member's
    */
   public void identify(String cluster, String id) throws IOException, RefusedException {
+    requireIdentity(cluster, id);
     Properties content = new MarkerFile(member()).read();
-    String known = content.getProperty("cluster-id", cluster) + " " + content.getProperty("member-id", id);
-    if (!known.equals(cluster + " " + id)) {
-      throw new RefusedException(root + " is marked as data of cluster and member " + known + ", but holds data of " + cluster + " " + id + "; do not mix the files of different members");
-    }
     if (!content.containsKey("member-id")) {
       content.setProperty("cluster-id", cluster);
       content.setProperty("member-id", id);
       new MarkerFile(member()).write(content);
+    }
+  }
+
+  void requireIdentity(String cluster, String id) throws IOException, RefusedException {
+    Properties content = new MarkerFile(member()).read();
+    String known = content.getProperty("cluster-id", cluster) + " " + content.getProperty("member-id", id);
+    if (!known.equals(cluster + " " + id)) {
+      throw new RefusedException(root + " is marked as data of cluster and member " + known + ", but holds data of " + cluster + " " + id + "; do not mix the files of different members");
     }
   }
 
@@ -337,6 +426,7 @@ public final class DataDirectory implements AutoCloseable {
       return;
     }
     try {
+      lock.check();
       Properties content = new MarkerFile(member()).read();
       if (!Integer.toString(FORMAT_OF_LEVEL_4).equals(content.setProperty("format", Integer.toString(FORMAT_OF_LEVEL_4)))) {
         content.setProperty("created-by", "kvorum " + Version.kvorum());
@@ -431,12 +521,14 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /** Whether there is a member's data, without opening it. */
-  public static boolean isMember(Path root) {
+  public static boolean isMember(Path root) throws IOException {
     return new MarkerFile(root.resolve("member")).exists();
   }
 
   @Override
   public void close() throws IOException {
-    lock.close();
+    try (lock) {
+      logLock.close();
+    }
   }
 }

@@ -2,6 +2,7 @@ package io.kvorum.server.runtime;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.server.base.FileTrees;
 import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.logging.Log;
@@ -62,7 +63,7 @@ final class EtcdDirectoryGuard {
    * directories and the empty database of a failed start are no data.
    */
   void requireAbsent() throws IOException, DataDirectory.RefusedException {
-    boolean ownData = Files.exists(member.resolve("genesis"));
+    boolean ownData = CheckedFiles.exists(member.resolve("genesis"));
     boolean foreignWal = holdsEtcdWal(log);
     boolean defaultWal = holdsEtcdWal(member.resolve("wal"));
     boolean database = EtcdDatabase.holdsData(database());
@@ -108,14 +109,14 @@ final class EtcdDirectoryGuard {
   }
 
   /** Only the user knows which data counts, so both ways are named, and neither deletes a file. */
-  private String mixture(boolean foreignWal, boolean defaultWal) {
+  private String mixture(boolean foreignWal, boolean defaultWal) throws IOException {
     List<String> etcd = new ArrayList<>();
     if (foreignWal) {
       etcd.add("etcd's *.wal files in " + log);
     } else if (defaultWal) {
       etcd.add("member/wal");
     }
-    if (Files.exists(member.resolve("snap"))) {
+    if (CheckedFiles.exists(member.resolve("snap"))) {
       etcd.add("member/snap");
     }
     return root
@@ -144,7 +145,7 @@ final class EtcdDirectoryGuard {
   /** Whether the guard of a separate WAL directory names this data directory as its last user. */
   boolean ownsWal() throws IOException {
     Path guard = log.resolve(WAL_GUARD);
-    return Files.isRegularFile(guard)
+    return CheckedFiles.isRegularFile(guard)
         && Files.size(guard) == walGuard().length
         && Arrays.equals(Files.readAllBytes(guard), walGuard());
   }
@@ -161,7 +162,7 @@ final class EtcdDirectoryGuard {
 
   /** Also removes the file of that name which etcd leaves if it is killed while it tests. */
   static void removeMemberGuard(Path member) throws IOException {
-    if (Files.exists(member.resolve(".touch"))) {
+    if (CheckedFiles.exists(member.resolve(".touch"))) {
       FileTrees.delete(member.resolve(".touch"));
     }
   }
@@ -176,8 +177,8 @@ final class EtcdDirectoryGuard {
         PrivateFiles.replace(log.resolve(WAL_GUARD), walGuard());
       }
       Path explanation = member.resolve(".touch").resolve("README");
-      if (!Files.exists(explanation)) {
-        if (Files.isRegularFile(explanation.getParent())) {
+      if (!CheckedFiles.exists(explanation)) {
+        if (CheckedFiles.isRegularFile(explanation.getParent())) {
           removeMemberGuard(member);
         }
         PrivateFiles.makeDirectories(explanation.getParent());

@@ -1,13 +1,17 @@
 package io.kvorum.server.runtime;
 
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.segment.ReadOnlyRevisionLog;
 import io.kvorum.raft.FailPoint;
+import io.kvorum.raft.log.DryRunDisk;
+import io.kvorum.raft.log.FileDisk;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.log.LogVolume;
 import io.kvorum.raft.log.ReadOnlyLog;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.server.logging.Log;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryNotEmptyException;
@@ -73,11 +77,14 @@ final class FirstStart {
       }
       // In a restored directory, this file would tie the member to the --wal-dir of that start.
       Files.deleteIfExists(member.resolve(WalDamage.STATE_COPY));
-      if (!isBlank()) {
+      // A WAL with an identity belongs to a member that has started.
+      if (!isBlank() || (new WalIdentity(member, log).exists() && DataDirectory.hasLog(log))) {
         return false;
       }
-      deleteState();
-      new EtcdDirectoryGuard(root, log).remove();
+      try (var _ = lockWal(log)) {
+        deleteState();
+        new EtcdDirectoryGuard(root, log).remove();
+      }
       delete(member, MARKER_FILES.asMatchPredicate());
       delete(member, name -> name.startsWith(LostDataGuard.UNANNOUNCED));
       return true;
@@ -96,11 +103,15 @@ final class FirstStart {
     if (!DataDirectory.isMember(root)) {
       // A process that starts at the same time writes its genesis before its WAL.
       if (guard.ownsWal() && isBlank(log) && Files.notExists(member.resolve("genesis"))) {
-        delete(log, SegmentedLog::isOwn);
+        try (var _ = lockWal(log)) {
+          delete(log, SegmentedLog::isOwn);
+          new WalIdentity(member, log).delete();
+        }
       }
       return;
     }
-    if (DataDirectory.hasLog(log) || !Files.exists(member.resolve(LostDataGuard.UNANNOUNCED))) {
+    if (DataDirectory.hasLog(log)
+        || !CheckedFiles.exists(member.resolve(LostDataGuard.UNANNOUNCED))) {
       return;
     }
     try (var _ = DataDirectory.lock(root, member.resolve(DataDirectory.LOCK))) {
@@ -108,22 +119,52 @@ final class FirstStart {
       boolean own =
           old.equals(member.resolve("log")) || new EtcdDirectoryGuard(root, old).ownsWal();
       if (own && DataDirectory.hasStarted(root) && new FirstStart(root, old).isBlank()) {
-        // The second copy of the state knows a vote that a damaged WAL has lost.
-        var copy = WalDamage.stateCopy(member);
-        try (var wal = SegmentedLog.open(old, LogOptions.defaults(), LogVolume.UNLIMITED, copy)) {
-          if (wal.damage().isPresent()) {
-            return;
-          }
+        try (var _ = lockWal(old)) {
+          moveBlankWal(old, guard);
         }
-        guard.requireAbsent();
-        DataDirectory.make(log);
-        guard.guard();
-        delete(member, WalDamage.STATE_COPY::equals);
-        SegmentedLog.open(log, LogOptions.defaults()).close();
-        DataDirectory.noteLog(member, log);
-        delete(old, name -> SegmentedLog.isOwn(name) || name.equals(EtcdDirectoryGuard.WAL_GUARD));
       }
     }
+  }
+
+  private void moveBlankWal(Path old, EtcdDirectoryGuard guard)
+      throws IOException, DataDirectory.RefusedException {
+    // The second copy of the state knows a vote that a damaged WAL has lost.
+    var copy = WalDamage.stateCopy(member, true);
+    LogOptions dryRun = LogOptions.defaults().withDisk(new DryRunDisk(new FileDisk()));
+    try (var wal = SegmentedLog.open(old, dryRun, LogVolume.UNLIMITED, copy)) {
+      if (wal.damage().isPresent()) {
+        return;
+      }
+    }
+    guard.requireAbsent();
+    var _ = new WalIdentity(member, log).verify();
+    DataDirectory.make(log);
+    try (var _ = lockWal(log)) {
+      guard.guard();
+      delete(member, WalDamage.STATE_COPY::equals);
+      SegmentedLog.open(log, LogOptions.defaults()).close();
+    }
+    DataDirectory.noteLog(member, log);
+    delete(
+        old,
+        name ->
+            SegmentedLog.isOwn(name)
+                || WalIdentity.isOwn(name)
+                || name.equals(EtcdDirectoryGuard.WAL_GUARD));
+  }
+
+  /** Locks a WAL directory, if it exists, and leaves no lock file behind. */
+  private Closeable lockWal(Path wal) throws IOException, DataDirectory.RefusedException {
+    if (!CheckedFiles.isDirectory(wal)
+        || DirectoryLock.inode(wal).equals(DirectoryLock.inode(member))) {
+      return () -> {};
+    }
+    DirectoryLock lock = DataDirectory.lock(wal, wal.resolve(DataDirectory.LOCK));
+    return () -> {
+      try (lock) {
+        delete(wal, DataDirectory.LOCK::equals);
+      }
+    };
   }
 
   /** Removes what this start has created, if it has failed as a first start. */
@@ -131,6 +172,11 @@ final class FirstStart {
     try {
       if (removeLeftovers() || missing.contains(member.toAbsolutePath())) {
         removeDirectories();
+      } else if (!missing.isEmpty() && DataDirectory.isMember(root)) {
+        // An empty directory would be in the way of the one that a person moves back.
+        try (var _ = DataDirectory.lock(root, member.resolve(DataDirectory.LOCK))) {
+          removeEmptyDirectories();
+        }
       }
     } catch (IOException | DataDirectory.RefusedException failed) {
       LOG.debug("the next start cleans up after this one", "error", failed.toString());
@@ -142,10 +188,17 @@ final class FirstStart {
       return;
     }
     Path lock = member.resolve(DataDirectory.LOCK);
-    if (Files.exists(lock)) {
+    if (CheckedFiles.exists(lock)) {
       try (var _ = DataDirectory.lock(root, lock)) {
         delete(member, MARKER_FILES.asMatchPredicate().or(DataDirectory.LOCK::equals));
       }
+    }
+    removeEmptyDirectories();
+  }
+
+  private void removeEmptyDirectories() throws IOException, DataDirectory.RefusedException {
+    if (missing.contains(log.toAbsolutePath())) {
+      lockWal(log).close();
     }
     for (Path directory : missing) {
       try {
@@ -159,9 +212,10 @@ final class FirstStart {
   /** Whether the member began empty, and has since stored no vote, no entry and no data. */
   boolean isBlank() throws IOException, DataDirectory.RefusedException {
     boolean beganEmpty =
-        Files.exists(member.resolve(LostDataGuard.UNANNOUNCED)) || !DataDirectory.hasIdentity(root);
+        CheckedFiles.exists(member.resolve(LostDataGuard.UNANNOUNCED))
+            || !DataDirectory.hasIdentity(root);
     boolean walLost = DataDirectory.hasStarted(root) && !DataDirectory.hasLog(log);
-    if (!beganEmpty || walLost || Files.exists(member.resolve(LostDataGuard.LOST_DATA))) {
+    if (!beganEmpty || walLost || CheckedFiles.exists(member.resolve(LostDataGuard.LOST_DATA))) {
       return false;
     }
     try {
@@ -189,8 +243,8 @@ final class FirstStart {
   }
 
   /** Deletes durably, so that a crash cannot change the order of the steps. */
-  private static void delete(Path directory, Predicate<String> name) throws IOException {
-    if (!Files.isDirectory(directory)) {
+  static void delete(Path directory, Predicate<String> name) throws IOException {
+    if (!CheckedFiles.isDirectory(directory)) {
       return;
     }
     try (Stream<Path> files = Files.list(directory);

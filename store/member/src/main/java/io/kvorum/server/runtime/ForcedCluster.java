@@ -1,6 +1,9 @@
 package io.kvorum.server.runtime;
 
+import io.kvorum.raft.LogView;
 import io.kvorum.raft.SnapshotMeta;
+import io.kvorum.raft.log.LogCorruptException;
+import io.kvorum.raft.log.ReadOnlyLog;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.server.apply.Machine;
 import io.kvorum.server.cluster.Genesis;
@@ -18,7 +21,8 @@ import java.util.List;
  * {@code --force-new-cluster}: the majority is lost for good, and this member goes on alone with all that it has.
  *
  * <ol>
- *   <li>Every entry of the log is applied, committed or not: what was acknowledged is among them, and which it was nobody can tell any more.
+ *   <li>Every entry of the log is applied, committed or not: what was acknowledged is among them, and which it was nobody can tell any more. An end that cannot be
+ *       read, as in a copy of a running member, is dropped and reported.
  *   <li>The membership becomes this member alone, and the history gets a new id.
  *   <li>A checkpoint makes that durable. A crash before leaves the old cluster; one after it the new.
  *   <li>The log begins anew behind the checkpoint: its entries tell of the old members, and a member that joins and replayed them would count those. A crash
@@ -93,9 +97,9 @@ final class ForcedCluster {
    * @return where the state machine stands then
    * @throws StartException when the member was removed from its cluster
    */
-  static SnapshotMeta force(long memberId, Machine machine, Members members, SegmentedLog log, long checkpointTerm, long historyId, List<Long> usedSettings) throws IOException, StartException {
+  static SnapshotMeta force(DataDirectory directory, long memberId, Machine machine, Members members, SegmentedLog log, long checkpointTerm, long historyId, List<Long> usedSettings) throws IOException, StartException {
     long last = log.lastIndex();
-    Replay.run(machine, members, log, last);
+    boolean endLost = !replay(machine, members, log, directory.log());
     if (members.view().member(memberId) == null) {
       throw new StartException(
           "failed to start",
@@ -103,14 +107,43 @@ final class ForcedCluster {
               + " or save this member's data with `kvorum export DATADIR FILE` and make a new cluster from it with `kvorum import FILE`");
     }
     int before = members.view().members().size();
-    members.forceSingle(historyId);
     long index = machine.appliedIndex();
     long term = index <= last ? log.term(index) : checkpointTerm;
+    if (endLost || log.lostTerm() != 0) {
+      LOG.warn(
+          "the forced start drops the end of the WAL, which is missing or damaged; those writes are lost, even if they were acknowledged",
+          "last-kept-index", index, "dropped-entries", Math.max(0, last - index), "more-may-be-lost", log.lostTerm() != 0);
+    }
+    if (endLost) {
+      // A start that is repeated after a crash must be able to read the log.
+      machine.checkpoint(new SnapshotMeta(index, term, members.view().membership()));
+      log.replace(index, term);
+    }
+    try {
+      directory.walIdentity().unpair();
+    } catch (DataDirectory.RefusedException refused) {
+      throw new StartException("data directory refused", refused.getMessage());
+    }
+    members.forceSingle(historyId);
     SnapshotMeta standing = machine.checkpoint(new SnapshotMeta(index, term, members.view().membership()));
     log.reset(index, term);
     members.recordForceSettings(usedSettings);
     machine.checkpoint(standing);
     LOG.warn("forced a new cluster of this member alone", "members-before", before, "index", index);
     return standing;
+  }
+
+  /** Applies the log, and returns false if its end is lost. Entries that are lost before intact ones are not given up, because a peer or an export saves more. */
+  private static boolean replay(Machine machine, Members members, SegmentedLog log, Path walDirectory) throws IOException {
+    try {
+      Replay.run(machine, members, log, log.lastIndex());
+      return true;
+    } catch (LogView.DamagedException lost) {
+      var rest = new ReadOnlyLog.Range(machine.appliedIndex() + 1, log.lastIndex());
+      if (lost.getCause() instanceof LogCorruptException && ReadOnlyLog.open(walDirectory).missing(rest.first(), rest.last()).equals(List.of(rest))) {
+        return false;
+      }
+      throw lost;
+    }
   }
 }

@@ -69,6 +69,7 @@ final class GenesisLoader {
   }
 
   private Genesis store(Genesis genesis) throws IOException {
+    directory.logGuard().check();
     directory.guardAgainstEtcd();
     LostDataGuard.markUnannounced(directory.member());
     file.write(genesis);

@@ -3,6 +3,8 @@ package io.kvorum.server.runtime;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.client.LimitedInput;
+import io.kvorum.files.CheckedFiles;
+import io.kvorum.files.WriteGuard;
 import io.kvorum.protocol.internal.RaftMessages;
 import io.kvorum.raft.LostEntriesException;
 import io.kvorum.server.base.PrivateFiles;
@@ -50,6 +52,7 @@ final class LostDataGuard implements MessageGuard {
   private static final long LOG_AGAIN_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final Path directory;
+  private final WriteGuard guard;
   private final Members members;
   private final Consumer<Throwable> stop;
   private volatile boolean unannounced;
@@ -57,16 +60,22 @@ final class LostDataGuard implements MessageGuard {
   private long quietUntilNanos = System.nanoTime();
 
   /** Reads the state from the member's directory. {@code stop} shuts this member down. */
-  LostDataGuard(Path directory, Members members, boolean hasEntries, Consumer<Throwable> stop)
+  LostDataGuard(
+      Path directory,
+      WriteGuard guard,
+      Members members,
+      boolean hasEntries,
+      Consumer<Throwable> stop)
       throws IOException {
     this.directory = directory;
+    this.guard = guard;
     this.members = members;
     this.stop = stop;
     if (hasEntries) {
       // An earlier release may have run here since, and announced this member.
       delete(UNANNOUNCED);
     }
-    this.unannounced = Files.exists(directory.resolve(UNANNOUNCED));
+    this.unannounced = CheckedFiles.exists(directory.resolve(UNANNOUNCED));
   }
 
   /** Whether this member began empty, and has never had a leader. */
@@ -86,7 +95,7 @@ final class LostDataGuard implements MessageGuard {
       throw ForcedCluster.withoutData(directory.getParent());
     }
     Path file = directory.resolve(LOST_DATA);
-    if (!forced && Files.exists(file)) {
+    if (!forced && CheckedFiles.exists(file)) {
       throw new StartException(
           EVENT, new String(LimitedInput.read(file, LimitedInput.TEXT_BYTES_MAX), UTF_8));
     }
@@ -168,6 +177,7 @@ final class LostDataGuard implements MessageGuard {
   private void stopForGood(String reason) {
     lost = true;
     try {
+      guard.check();
       PrivateFiles.replace(directory.resolve(LOST_DATA), reason.getBytes(UTF_8));
     } catch (IOException e) {
       LOG.error("cannot record the loss of data; do not start this member again", e);
@@ -176,6 +186,7 @@ final class LostDataGuard implements MessageGuard {
   }
 
   private void delete(String name) throws IOException {
+    guard.check();
     if (Files.deleteIfExists(directory.resolve(name))) {
       try (FileChannel channel = FileChannel.open(directory)) {
         channel.force(true);

@@ -30,11 +30,16 @@ final class MarkerFile {
   private final DuplicatedFile file;
 
   MarkerFile(Path memberDirectory) {
-    this.path = memberDirectory.resolve(NAME);
+    this(memberDirectory, NAME);
+  }
+
+  /** Takes another file of the same format. */
+  MarkerFile(Path directory, String name) {
+    this.path = directory.resolve(name);
     this.file = new DuplicatedFile(path, MarkerFile::isIntact);
   }
 
-  boolean exists() {
+  boolean exists() throws IOException {
     return file.exists();
   }
 

@@ -1,8 +1,6 @@
 package io.kvorum.server.runtime;
 
 import io.kvorum.mvcc.StoreCorruptException;
-import io.kvorum.raft.LogView;
-import io.kvorum.raft.log.LogCorruptException;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.server.admin.Certificates;
 import io.kvorum.server.admin.DataFiles;
@@ -32,6 +30,8 @@ import java.util.concurrent.TimeUnit;
 
 /** Composes the parts of a member without its client ports, and starts and closes them in order. */
 final class Member implements AutoCloseable {
+  private static final long LOCK_CHECK_MILLIS = 500;
+
   private final Genesis genesis;
   private final PeerNetwork network;
   private final MemberResources opened;
@@ -123,14 +123,12 @@ final class Member implements AutoCloseable {
       }
       member.consensus.node.replay();
       return member;
-    } catch (StoreCorruptException | LogCorruptException damaged) {
+    } catch (StoreCorruptException damaged) {
       throw damaged(damaged);
-    } catch (LogView.DamagedException lost) {
-      throw damaged(lost.getCause());
     }
   }
 
-  private static StartException damaged(IOException damage) {
+  static StartException damaged(IOException damage) {
     return new StartException("data is damaged; replace this member", damage.getMessage());
   }
 
@@ -145,7 +143,7 @@ final class Member implements AutoCloseable {
     }
   }
 
-  private ClientServices.Own own(String name) {
+  private ClientServices.Own own(String name) throws IOException {
     DataDirectory directory = opened.directory();
     SegmentedLog log = opened.log();
     return new ClientServices.Own(
@@ -155,6 +153,7 @@ final class Member implements AutoCloseable {
         new MemberState(opened.store(), consensus.node, log, genesis.toProto().toByteArray(), name),
         new ChainMarks(
             directory.member().resolve("chains"),
+            directory.guard(),
             log.holds(),
             System::currentTimeMillis,
             opened.threads().workers()),
@@ -188,6 +187,14 @@ final class Member implements AutoCloseable {
     consensus.replica.members().listen(consensus.transport);
     consensus.node.start();
     walRepair.start(consensus.node::repairStatus, threads.timer(), threads.scrubber());
+    var _ =
+        threads
+            .scrubber()
+            .scheduleWithFixedDelay(
+                () -> opened.directory().stopIfReplaced(consensus.failure::complete),
+                LOCK_CHECK_MILLIS,
+                LOCK_CHECK_MILLIS,
+                TimeUnit.MILLISECONDS);
     scrubber.start(threads.scrubber());
     etcdPeers.watch(threads.timer(), consensus.failure::complete);
     announcer.start();

@@ -58,8 +58,10 @@ record MemberResources(
               .withRetention(config.maintenance().maxLogFiles(), config.maintenance().keepEntries())
               .withFailPoint(failPoint)
               .withObserver(disk);
-      var stateCopy = WalDamage.stateCopy(directory.member());
-      log = WalBudget.open(directory.log(), logOptions, directory.store(), store, stateCopy);
+      boolean forced =
+          ForceGuard.of(config.cluster(), genesis.memberId(), store.checkpoint()).isFirstUse();
+      var stateCopy = WalDamage.stateCopy(directory.member(), forced);
+      log = WalBudget.open(directory, logOptions, store, stateCopy);
       Ledger ledger = new Ledger();
       Telemetry telemetry = Telemetry.open(config, ledger, threads.timer());
       return new MemberResources(

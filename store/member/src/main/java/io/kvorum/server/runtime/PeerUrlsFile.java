@@ -2,6 +2,7 @@ package io.kvorum.server.runtime;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.kvorum.files.WriteGuard;
 import io.kvorum.server.base.ChecksummedFile;
 import io.kvorum.server.logging.Log;
 import java.io.IOException;
@@ -23,18 +24,15 @@ final class PeerUrlsFile {
   }
 
   /** Returns no URLs if the file is missing or damaged. */
-  List<String> read() {
-    try {
-      return new String(file.read(), UTF_8).lines().toList();
-    } catch (IOException unusable) {
-      return List.of();
-    }
+  List<String> read() throws IOException {
+    return new String(file.read().orElse(new byte[0]), UTF_8).lines().toList();
   }
 
   /** Writes the file unless it has these URLs already. */
-  void update(List<String> urls) {
+  void update(List<String> urls, WriteGuard guard) {
     try {
       if (!urls.equals(read())) {
+        guard.check();
         file.write(String.join("\n", urls).getBytes(UTF_8));
       }
     } catch (IOException failed) {

@@ -78,6 +78,7 @@ record RaftOpener(
       var history = HistoryId.forNewHistory(new SecureRandom());
       SnapshotMeta alone =
           ForcedCluster.force(
+              opened.directory(),
               genesis.memberId(),
               replica.machine(),
               members,

@@ -1,5 +1,9 @@
 package io.kvorum.server.runtime;
 
+import io.kvorum.files.WriteGuard;
+import io.kvorum.raft.LogView;
+import io.kvorum.raft.log.LogContradictionException;
+import io.kvorum.raft.log.LogCorruptException;
 import io.kvorum.raft.node.RemovedException;
 import io.kvorum.server.base.WorkProgress.Activity;
 import io.kvorum.server.cluster.Genesis;
@@ -29,9 +33,10 @@ import java.util.concurrent.TimeoutException;
  * <ol>
  *   <li>the metrics URLs begin to report the progress ({@link ProgressPorts});
  *   <li>the files of an unfinished first start are removed ({@link FirstStart}), and a data directory of etcd is converted ({@link EtcdConversion});
- *   <li>the data directory is opened and locked;
+ *   <li>the data directory and the WAL directory are opened and locked;
  *   <li>certificates are read, or made;
  *   <li>a member that has never had a leader checks that its ports are free ({@link StartingPorts});
+ *   <li>their files prove that they belong together ({@link DirectoryCheck});
  *   <li>the genesis is read, or made from the flags and the other members, and made durable ({@link GenesisLoader});
  *   <li>store, log and state machine are opened ({@link Member}), and what the log knows to be committed begins to be applied;
  *   <li>a founder that has never had a leader is refused if one of its peers is etcd ({@link EtcdPeerGuard});
@@ -121,8 +126,12 @@ public final class Server implements AutoCloseable {
       return server;
     } catch (BindException taken) {
       throw new StartException("failed to start", taken.getMessage());
-    } catch (DataDirectory.RefusedException refused) {
+    } catch (DataDirectory.RefusedException | LogContradictionException | WriteGuard.ReplacedException refused) {
       throw new StartException("data directory refused", refused.getMessage());
+    } catch (LogCorruptException damaged) {
+      throw Member.damaged(damaged);
+    } catch (LogView.DamagedException lost) {
+      throw WalDamage.lostEntry(lost);
     } catch (AccessDeniedException denied) {
       throw new StartException("data directory refused", "cannot access data directory: " + denied.getMessage() + ": permission denied");
     } finally {
@@ -138,12 +147,14 @@ public final class Server implements AutoCloseable {
     List<String> metricsUrls = config.listen().metricsUrls();
     metricsUrls.stream().filter(url -> !ServerTls.isHttps(url)).forEach(url -> starting.listenIfFree(url, PortTls.NONE));
     DataDirectory directory = open(config, starting);
-    RepairLog repairs = RepairLog.open(directory.member().resolve("repairs"), System::currentTimeMillis);
-    starting.show(repairs);
+    RepairLog repairs;
     ServerTls tls;
     try {
+      logWarnings(config, directory);
+      repairs = RepairLog.open(directory.member().resolve("repairs"), directory.guard(), System::currentTimeMillis);
+      starting.show(repairs);
       tls = ServerTls.open(config);
-    } catch (StartException e) {
+    } catch (StartException | IOException | RuntimeException e) {
       directory.close();
       throw e;
     }
@@ -157,6 +168,7 @@ public final class Server implements AutoCloseable {
         early.open(config, network, starting::listensOn);
         Telemetry.requireAuditLog(config);
       }
+      new DirectoryCheck(directory).beforeStart(config.cluster());
       directory.repairIdentity(repairs);
       Genesis genesis = new GenesisLoader(config, directory, network, firstStart).load();
       if (config.cluster().forceNew()) {
@@ -233,14 +245,16 @@ public final class Server implements AutoCloseable {
     if (!config.cluster().existing()) {
       StagedDirectory.requireNoUnfinished(config.dataDir());
     }
-    DataDirectory directory = DataDirectory.open(config.dataDir(), WalLocation.of(config));
+    return DataDirectory.open(config.dataDir(), WalLocation.of(config));
+  }
+
+  private static void logWarnings(ServerConfig config, DataDirectory directory) throws IOException {
     for (String name : directory.strangers()) {
       LOG.warn("found invalid file under data directory", "filename", name, "data-dir", config.dataDir().toString());
     }
     for (String warning : directory.warnings()) {
       LOG.warn("the data directory needs attention", "warning", warning);
     }
-    return directory;
   }
 
   private void begin() throws IOException {

@@ -90,7 +90,7 @@ public final class StagedDirectory implements AutoCloseable {
   }
 
   /** Refuses to start a new, empty cluster in a directory that a restore or an import was meant to fill. */
-  static void requireNoUnfinished(Path target) throws DataDirectory.RefusedException {
+  static void requireNoUnfinished(Path target) throws IOException, DataDirectory.RefusedException {
     Path whole = target.toAbsolutePath().normalize();
     for (Path left : List.of(beside(whole), whole.resolve(SUFFIX))) {
       if (Files.exists(left) && !DataDirectory.isMember(whole)) {

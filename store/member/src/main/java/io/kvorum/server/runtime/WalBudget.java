@@ -1,5 +1,6 @@
 package io.kvorum.server.runtime;
 
+import io.kvorum.files.WriteGuard;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.VolumeBudget;
 import io.kvorum.mvcc.segment.Preallocation;
@@ -31,20 +32,23 @@ final class WalBudget {
   static SegmentedLog open(Path walDir, LogOptions options, Path storeDir, MvccStore store)
       throws IOException {
     LogVolume volume = volume(walDir, options, storeDir, store);
-    return SegmentedLog.open(walDir, sized(options, walDir), volume);
+    return SegmentedLog.open(walDir, sized(options, walDir, WriteGuard.NONE), volume);
   }
 
   static SegmentedLog open(
-      Path walDir, LogOptions options, Path storeDir, MvccStore store, StateCopyOptions copy)
+      DataDirectory directory, LogOptions options, MvccStore store, StateCopyOptions copy)
       throws IOException {
-    LogVolume volume = volume(walDir, options, storeDir, store);
-    return SegmentedLog.open(walDir, sized(options, walDir), volume, copy);
+    directory.logGuard().check();
+    LogVolume volume = volume(directory.log(), options, directory.store(), store);
+    return SegmentedLog.open(
+        directory.log(), sized(options, directory.log(), directory.logGuard()), volume, copy);
   }
 
-  private static LogOptions sized(LogOptions options, Path walDir) throws IOException {
+  private static LogOptions sized(LogOptions options, Path walDir, WriteGuard guard)
+      throws IOException {
     return options
         .withSegmentBytes(options.firstSegmentBytes(), VolumeBudget.of(walDir).fileBytes())
-        .withDisk(new FileDisk(new Preallocation()::tryAllocate));
+        .withDisk(new FileDisk(new Preallocation()::tryAllocate, guard));
   }
 
   private static LogVolume volume(Path walDir, LogOptions options, Path storeDir, MvccStore store)

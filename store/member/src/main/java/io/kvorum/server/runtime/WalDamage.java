@@ -3,13 +3,12 @@ package io.kvorum.server.runtime;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryType;
 import io.kvorum.raft.LogView;
+import io.kvorum.raft.log.LogCorruptException;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.raft.log.StateCopyOptions;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.UUID;
 
 /** What a starting member needs in order to survive damage in its WAL. */
 final class WalDamage {
@@ -20,22 +19,31 @@ final class WalDamage {
    */
   static final String STATE_COPY = "incoming-raft-state";
 
-  private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
   private static final long READ_BYTES = 1 << 20;
 
   private WalDamage() {}
 
   static StateCopyOptions stateCopy(Path memberDirectory) {
-    return new StateCopyOptions(memberDirectory.resolve(STATE_COPY), bootId());
+    return stateCopy(memberDirectory, false);
   }
 
-  private static long bootId() {
-    try {
-      UUID id = UUID.fromString(Files.readString(BOOT_ID).strip());
-      return (id.getMostSignificantBits() ^ id.getLeastSignificantBits()) & Long.MAX_VALUE;
-    } catch (IOException | IllegalArgumentException notLinux) {
-      return 0;
+  static StateCopyOptions stateCopy(Path memberDirectory, boolean forced) {
+    return new StateCopyOptions(
+        memberDirectory.resolve(STATE_COPY), PageCacheId.of(memberDirectory), forced);
+  }
+
+  /** Explains why a start cannot read an entry, or throws the cause if that is no damage. */
+  static StartException lostEntry(LogView.DamagedException lost) throws IOException {
+    if (!(lost.getCause() instanceof LogCorruptException damage)) {
+      throw lost.getCause();
     }
+    return Member.damaged(
+        new IOException(
+            damage.getMessage()
+                + ". Put missing WAL files back, restore a backup, or save the intact keys with"
+                + " kvorum export --skip-damaged. If only the last entries are lost, as in a copy"
+                + " of a running member, a start with --force-new-cluster drops them",
+            damage));
   }
 
   /**

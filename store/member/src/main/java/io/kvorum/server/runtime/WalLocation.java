@@ -1,8 +1,8 @@
 package io.kvorum.server.runtime;
 
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.server.config.ServerConfig;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
@@ -25,11 +25,11 @@ final class WalLocation {
       return null;
     }
     boolean used =
-        Files.isDirectory(etcdDefault)
-            && (Files.isSymbolicLink(etcdDefault)
+        CheckedFiles.isDirectory(etcdDefault)
+            && (CheckedFiles.isSymbolicLink(etcdDefault)
                 || MountPoints.contains(etcdDefault)
                 || DataDirectory.hasLog(etcdDefault)
-                || Files.exists(etcdDefault.resolve(EtcdDirectoryGuard.WAL_GUARD)));
+                || CheckedFiles.exists(etcdDefault.resolve(EtcdDirectoryGuard.WAL_GUARD)));
     return named != null || used ? etcdDefault : null;
   }
 }

@@ -3,6 +3,7 @@ package io.kvorum.server.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.files.WriteGuard;
 import io.kvorum.mvcc.WorkStep;
 import io.kvorum.raft.Stall;
 import io.kvorum.server.base.FreePorts;
@@ -63,7 +64,9 @@ class ProgressPortsTest {
   @Test
   void aStartThatWaitsForARepairSaysWhyAndStaysAliveWhileItRetries(@TempDir Path directory)
       throws Exception {
-    RepairLog repairs = RepairLog.open(directory.resolve("repairs"), () -> nanos.get() / 1_000_000);
+    RepairLog repairs =
+        RepairLog.open(
+            directory.resolve("repairs"), WriteGuard.NONE, () -> nanos.get() / 1_000_000);
     try (ProgressPorts ports = new ProgressPorts(progress)) {
       ports.listenIfFree(url, PortTls.NONE);
       ports.show(repairs);

@@ -1,9 +1,9 @@
 package io.kvorum.server.base;
 
 import io.kvorum.client.LimitedInput;
+import io.kvorum.files.CheckedFiles;
+import io.kvorum.files.FileErrors;
 import java.io.IOException;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Optional;
@@ -29,8 +29,8 @@ public final class DuplicatedFile {
   }
 
   /** Whether the original or the copy exists, intact or not. */
-  public boolean exists() {
-    return Files.exists(original) || Files.exists(copy);
+  public boolean exists() throws IOException {
+    return CheckedFiles.exists(original) || CheckedFiles.exists(copy);
   }
 
   /** Returns the intact content, if either file has it. It changes nothing. */
@@ -42,9 +42,10 @@ public final class DuplicatedFile {
   private Optional<byte[]> read(Path file) throws IOException {
     try {
       return Optional.of(LimitedInput.read(file, BYTES_MAX)).filter(intact);
-    } catch (AccessDeniedException denied) {
-      throw denied;
-    } catch (IOException missingOrUnreadable) {
+    } catch (LimitedInput.TooLargeException damaged) {
+      return Optional.empty();
+    } catch (IOException failure) {
+      FileErrors.requireDamage(failure);
       return Optional.empty();
     }
   }
@@ -67,7 +68,7 @@ public final class DuplicatedFile {
       return Optional.of(original);
     }
     if (first.isPresent() && !Arrays.equals(first.get(), second.orElse(null))) {
-      boolean damaged = second.isEmpty() && Files.exists(copy);
+      boolean damaged = second.isEmpty() && CheckedFiles.exists(copy);
       PrivateFiles.replace(copy, first.get());
       return damaged ? Optional.of(copy) : Optional.empty();
     }

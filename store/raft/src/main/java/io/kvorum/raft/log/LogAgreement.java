@@ -152,6 +152,15 @@ public final class LogAgreement {
     return reaches && files.size() == numbers.getLast() - numbers.getFirst() + 1;
   }
 
+  /** Refuses a state copy from before the oldest file, which an intact log would not need. */
+  public void requireCurrentCopy() throws IOException {
+    if (known.isPresent()
+        && !numbers.isEmpty()
+        && known.get().state().sequence() < numbers.getFirst()) {
+      var _ = copyForRepair();
+    }
+  }
+
   /** Refuses to repair files that disagree, and returns the state copy if a repair can trust it. */
   Optional<StateCopy.Content> copyForRepair() throws IOException {
     for (Segment file : files.values()) {

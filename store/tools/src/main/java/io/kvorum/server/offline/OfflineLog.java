@@ -71,8 +71,8 @@ final class OfflineLog {
    */
   static DataDirectory lock(Path dataDirectory, Path walDirectory)
       throws IOException, DataDirectory.RefusedException {
+    requireAccess(dataDirectory.resolve("member"));
     if (!DataDirectory.isMember(dataDirectory)) {
-      requireAccess(dataDirectory.resolve("member"));
       throw new DataDirectory.RefusedException(dataDirectory + " is not a member's data directory");
     }
     return DataDirectory.openReadOnly(dataDirectory, walDirectory);

@@ -1,12 +1,14 @@
 package io.kvorum.server.backup.service;
 
 import io.kvorum.client.LimitedInput;
+import io.kvorum.files.CheckedFiles;
+import io.kvorum.files.FileErrors;
+import io.kvorum.files.WriteGuard;
 import io.kvorum.raft.log.LogHolds;
 import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.logging.Log;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -34,6 +36,7 @@ public final class ChainMarks {
   private static final Pattern NAME = Pattern.compile("[0-9A-Za-z._-]{1,64}");
 
   private final Path file;
+  private final WriteGuard guard;
   private final LogHolds holds;
   private final LongSupplier clockMillis;
   private final Executor writer;
@@ -47,18 +50,22 @@ public final class ChainMarks {
    * @param file may not exist
    * @param writer where the file is written; what it refuses is written with the next news
    */
-  public ChainMarks(Path file, LogHolds holds, LongSupplier clockMillis, Executor writer) {
+  public ChainMarks(Path file, WriteGuard guard, LogHolds holds, LongSupplier clockMillis, Executor writer) throws IOException {
+    this.guard = guard;
     this.file = file;
     this.holds = holds;
     this.clockMillis = clockMillis;
     this.writer = writer;
     try {
-      for (String line : Files.exists(file) ? LimitedInput.readString(file, LimitedInput.TEXT_BYTES_MAX).lines().toList() : List.<String>of()) {
+      for (String line : CheckedFiles.exists(file) ? new String(LimitedInput.read(file, LimitedInput.TEXT_BYTES_MAX), StandardCharsets.UTF_8).lines().toList() : List.<String>of()) {
         String[] parts = line.split(" ");
         // A damaged time must not keep the WAL for years.
         put(parts[0], Long.parseLong(parts[1]), Math.min(Long.parseLong(parts[2]), clockMillis.getAsLong()));
       }
     } catch (IOException | RuntimeException damaged) {
+      if (damaged instanceof IOException failure && !(failure instanceof LimitedInput.TooLargeException)) {
+        FileErrors.requireDamage(failure);
+      }
       LOG.warn("cannot read the progress of earlier backups; the next delta backup may fail with DeltaGap", "file", file, "error", String.valueOf(damaged.getMessage()));
     }
     expire();
@@ -113,6 +120,7 @@ public final class ChainMarks {
 
   private void write() {
     try {
+      guard.check();
       PrivateFiles.replace(file, text().getBytes(StandardCharsets.UTF_8));
     } catch (IOException e) {
       LOG.warn("cannot save the progress of backups; after a restart the next delta backup may fail with DeltaGap", "file", file, "error", String.valueOf(e.getMessage()));

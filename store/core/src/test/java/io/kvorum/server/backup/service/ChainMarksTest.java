@@ -1,7 +1,9 @@
 package io.kvorum.server.backup.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
+import io.kvorum.files.WriteGuard;
 import io.kvorum.raft.log.LogHolds;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,7 +17,7 @@ class ChainMarksTest {
   private long now = 1_000_000;
 
   private ChainMarks marks() {
-    return new ChainMarks(temp.resolve("chains"), new LogHolds(), () -> now, Runnable::run);
+    return assertDoesNotThrow(() -> new ChainMarks(temp.resolve("chains"), WriteGuard.NONE, new LogHolds(), () -> now, Runnable::run));
   }
 
   private void assertKept(String... lines) throws IOException {

@@ -1,0 +1,126 @@
+package io.kvorum.raft.log;
+
+import static io.kvorum.raft.log.LogFixture.entries;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.files.WriteGuard;
+import io.kvorum.raft.HardState;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Neither intact files that disagree nor a passing error is damage. */
+final class LogAgreementTest {
+  @TempDir Path home;
+  private volatile boolean outOfDescriptors;
+
+  private SegmentedLog open(String name) throws IOException {
+    WriteGuard failing =
+        () -> {
+          if (outOfDescriptors) {
+            throw new FileSystemException(name, null, "Too many open files");
+          }
+        };
+    LogOptions options =
+        LogOptions.defaults()
+            .withSegmentBytes(4096, 4096)
+            .withCacheBytes(0)
+            .withDisk(new FileDisk((_, _) -> false, failing));
+    return SegmentedLog.open(
+        home.resolve(name),
+        options,
+        LogVolume.UNLIMITED,
+        new StateCopyOptions(home.resolve(name + ".state"), 1));
+  }
+
+  /** Three entries fill a file. */
+  private void write(String name, long term, int count) throws IOException {
+    try (SegmentedLog log = open(name)) {
+      for (int i = 0; i < count; i++) {
+        long index = log.lastIndex() + 1;
+        log.append(new HardState(term, term, index), entries(term, index, index, 1_000));
+        log.sync();
+        log.committed(index, term);
+      }
+    }
+  }
+
+  private void copy(String from, String to) throws IOException {
+    Files.copy(home.resolve(from), home.resolve(to), StandardCopyOption.REPLACE_EXISTING);
+  }
+
+  private static String file(String log, int number) {
+    return log + "/" + SegmentHeader.fileName(number);
+  }
+
+  private void assertRefused(String name, String reason) {
+    assertThatThrownBy(() -> open(name))
+        .isInstanceOf(LogContradictionException.class)
+        .hasMessageContaining(reason);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 9})
+  void aRepairDoesNotTakeTheVoteFromAnOlderStateCopy(int later) throws IOException {
+    write("a", 1, 4);
+    copy("a.state", "older");
+    write("a", 2, later);
+    copy("older", "a.state");
+    Files.delete(home.resolve(file("a", 1)));
+    assertRefused("a", "a.state is older than the WAL file");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 9})
+  void anOlderWalIsRefused(int later) throws IOException {
+    write("a", 1, 1);
+    Files.createDirectory(home.resolve("b"));
+    copy(file("a", 1), file("b", 1));
+    copy("a/committed", "b/committed");
+    write("a", 1, later);
+    copy("a.state", "b.state");
+    assertRefused("b", "ends at entry 1, is older than");
+  }
+
+  @Test
+  void aForeignFileWithEqualIndexesAndTermsSuppliesNoEntry() throws IOException {
+    write("a", 1, 9);
+    write("b", 1, 9);
+    try (SegmentedLog log = open("a")) {
+      copy(file("b", 2), file("a", 2));
+      scrub(log);
+      assertThat(log.damage()).isEmpty();
+      assertThatThrownBy(log::sync).hasMessageContaining("replaced by a file of another WAL");
+    }
+    assertRefused("a", "does not continue");
+  }
+
+  @Test
+  void aLogThatCannotOpenFilesForAWhileFindsNoDamageAndGoesOn() throws IOException {
+    write("a", 1, 4);
+    try (SegmentedLog log = open("a")) {
+      outOfDescriptors = true;
+      scrub(log);
+      assertThatThrownBy(() -> log.entries(1, 2, 1)).hasMessageContaining("Too many open files");
+      log.append(null, entries(1, 5, 5, 10));
+      assertThat(log.sync()).isEqualTo(5);
+      outOfDescriptors = false;
+      assertThat(log.damage()).isEmpty();
+      assertThat(log.copyRepairs()).isZero();
+      assertThat(LogFixture.all(log)).hasSize(5);
+    }
+  }
+
+  private static void scrub(SegmentedLog log) {
+    LogScrubber scrubber = log.newScrubber();
+    scrubber.findMissingFiles();
+    while (scrubber.step(3_000) >= 0) {}
+  }
+}
