@@ -96,7 +96,7 @@ final class DirectoryLock implements WriteGuard, Closeable {
   static ReplacedException replaced(Path directory) {
     return new ReplacedException(
         directory
-            + " is no longer the directory that this member has locked: it was moved, emptied,"
+            + " is not the directory that this member has locked: it was moved, emptied,"
             + " unmounted or replaced. The member stops without writing to it. Check that the"
             + " right directory is in place, and start the member again");
   }

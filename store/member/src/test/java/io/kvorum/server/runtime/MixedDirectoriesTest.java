@@ -261,7 +261,7 @@ final class MixedDirectoriesTest {
       move(replaced, "aside");
       move("restored", replaced);
       assertThat(member.server.failure().get(30, TimeUnit.SECONDS))
-          .hasStackTraceContaining("no longer the directory");
+          .hasStackTraceContaining("is not the directory that");
     }
     assertThat(contents(replaced)).isEqualTo(before);
     move(replaced, "restored");
