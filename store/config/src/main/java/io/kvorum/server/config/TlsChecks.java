@@ -1,6 +1,9 @@
 package io.kvorum.server.config;
 
 import io.kvorum.server.config.Parsed.Notice;
+import io.kvorum.server.config.TlsSettings;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 
@@ -60,19 +63,28 @@ final class TlsChecks {
     return consistent(tls, "peer", listen.peerUrls());
   }
 
-  /** For a list of empty names, etcd refuses every name. That would stop the clusters of earlier releases, which allowed all names. */
-  private List<String> allowed(String option) {
+  /** For a list of empty names, etcd refuses every name. That would stop the clusters of earlier releases, which allowed all names, so only a new cluster is refused. */
+  private List<String> allowed(String prefix, String option) throws ConfigException {
     if (values.hasOnlyEmptyItems(option)) {
+      boolean verifies = values.bool(prefix + "client-cert-auth") || !values.text(prefix + "trusted-ca-file").isEmpty();
+      if (verifies && foundsCluster()) {
+        throw new ConfigException(option + " lists only an empty name, perhaps from an unset variable; list the names, or remove the option to allow every name that the CA has signed");
+      }
       notices.add(Notice.warn("this option lists only an empty name, so every name that the CA has signed is allowed; list the names, or remove the option", "option", option));
     }
     return values.strings(option);
   }
 
-  private TlsSettings settings(String prefix, String namesOption, String hostnamesOption, boolean skipSan) {
+  private boolean foundsCluster() {
+    String data = values.text("data-dir").isEmpty() ? values.text("name") + ".etcd" : values.text("data-dir");
+    return !values.text("initial-cluster-state").equals("existing") && Files.notExists(Path.of(data, "member"));
+  }
+
+  private TlsSettings settings(String prefix, String namesOption, String hostnamesOption, boolean skipSan) throws ConfigException {
     return new TlsSettings(
         values.text(prefix + "cert-file"), values.text(prefix + "key-file"), values.text(prefix + "client-cert-file"), values.text(prefix + "client-key-file"),
         values.text(prefix + "trusted-ca-file"), values.text(prefix.isEmpty() ? "client-crl-file" : "peer-crl-file"), values.bool(prefix + "client-cert-auth"),
-        allowed(namesOption), allowed(hostnamesOption), skipSan, values.bool(prefix + "auto-tls"), values.number("self-signed-cert-validity"),
+        allowed(prefix, namesOption), allowed(prefix, hostnamesOption), skipSan, values.bool(prefix + "auto-tls"), values.number("self-signed-cert-validity"),
         values.strings("cipher-suites"), values.text("tls-min-version").isEmpty() ? "TLS1.2" : values.text("tls-min-version"), values.text("tls-max-version"));
   }
 

@@ -3,12 +3,16 @@ package io.kvorum.server.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.server.logging.LogCapture;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -118,6 +122,32 @@ class ConfigKeysTest {
       assertThat(parse(yaml.formatted("", "[]")).config().security())
           .isEqualTo(parse("auto-tls: true\npeer-auto-tls: true").config().security());
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "peer-cert-allowed-cn",
+        "peer-cert-allowed-hostname",
+        "client-cert-allowed-hostname"
+      })
+  void only_an_existing_cluster_may_verify_certificates_with_a_list_of_empty_names(
+      String option, @TempDir Path data) throws IOException {
+    var parser = new ConfigParser(FlagTable.create(), _ -> "");
+    List<String> flags =
+        List.of(
+            "--data-dir=" + data,
+            "--trusted-ca-file=ca",
+            "--peer-trusted-ca-file=ca",
+            "--" + option + "=");
+    assertThat(parser.parse(flags, Map.of()))
+        .isInstanceOf(Parsed.Refused.class)
+        .asString()
+        .contains(option + " lists only an empty name");
+    assertThat(parser.parse(flags, Map.of("ETCD_INITIAL_CLUSTER_STATE", "existing")))
+        .isInstanceOf(Parsed.Serve.class);
+    Files.createDirectory(data.resolve("member"));
+    assertThat(parser.parse(flags, Map.of())).isInstanceOf(Parsed.Serve.class);
   }
 
   @Test
