@@ -16,6 +16,7 @@ import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.security.Security;
 import java.util.List;
 import java.util.Map;
@@ -66,6 +67,7 @@ public final class Main {
     } catch (IllegalArgumentException binary) {
       refuse(binary);
     }
+    List<String> given = arguments;
     arguments = ImageCommand.withDefaults(arguments, System.getenv(), ImageCommand::hasDataInWorkingDirectory);
     ConfigSource source = new ConfigSource();
     switch (new ConfigParser(FlagTable.create(), source).parse(arguments, System.getenv())) {
@@ -87,6 +89,11 @@ public final class Main {
       case Parsed.Serve serve -> {
         install(serve.config().log());
         serve.notices().forEach(Main::log);
+        Optional<String> refusal = new ImageDataGuard(Path.of("/"), System.getenv()).refusal(serve.config().name(), serve.config().dataDir(), !arguments.equals(given));
+        if (refusal.isPresent()) {
+          LOG.fatal("data directory refused", "error", refusal.get());
+          System.exit(1);
+        }
         Quarkus.run(Application.class, source.arguments(arguments));
       }
     }
