@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 /** Asks over gRPC. Blocks the caller, which is the starting process. */
 public final class GrpcPeerDirectory implements PeerDirectory {
@@ -26,6 +27,11 @@ public final class GrpcPeerDirectory implements PeerDirectory {
 
   @Override
   public Optional<MembersResponse> ask(List<String> peerUrls, long timeoutMillis) {
+    return ask(peerUrls, timeoutMillis, response -> response.getClusterId() != 0 && response.getMembersCount() > 0);
+  }
+
+  /** Returns the first response that is wanted. */
+  public Optional<MembersResponse> ask(List<String> peerUrls, long timeoutMillis, Predicate<MembersResponse> wanted) {
     BlockingQueue<Optional<MembersResponse>> answers = new LinkedBlockingQueue<>();
     List<ManagedChannel> open = new ArrayList<>(peerUrls.size());
     try {
@@ -38,7 +44,7 @@ public final class GrpcPeerDirectory implements PeerDirectory {
       }
       for (int i = 0; i < peerUrls.size(); i++) {
         Optional<MembersResponse> answer = answers.poll(timeoutMillis, TimeUnit.MILLISECONDS);
-        if (answer != null && answer.isPresent()) {
+        if (answer != null && answer.filter(wanted).isPresent()) {
           return answer;
         }
       }
@@ -71,7 +77,7 @@ public final class GrpcPeerDirectory implements PeerDirectory {
 
     @Override
     public void onCompleted() {
-      answers.add(Optional.ofNullable(answer).filter(a -> a.getClusterId() != 0 && a.getMembersCount() > 0));
+      answers.add(Optional.ofNullable(answer));
     }
   }
 }

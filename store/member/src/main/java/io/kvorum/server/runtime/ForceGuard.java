@@ -13,6 +13,7 @@ import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.cluster.PeerDirectory;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.logging.Log;
+import io.kvorum.server.peer.GrpcPeerDirectory;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
@@ -29,7 +30,10 @@ import java.util.stream.Stream;
  *   <li>A member that joins without data ignores the setting.
  *   <li>Its first use is refused while enough members respond to form a quorum with this one, or
  *       while one of their URLs leads to a cluster without this member.
- *   <li>On the command line, only a token that this member has just used is ignored.
+ *   <li>It is also refused while another member starts with it. Each listens before it asks, so at
+ *       least one of two sees the other.
+ *   <li>On the command line, only a token that this member has just used is ignored, and a quorum
+ *       is no obstacle. Without a token, neither is another cluster.
  * </ol>
  */
 record ForceGuard(ServerConfig.Cluster options, long memberId, MachineState state) {
@@ -37,6 +41,9 @@ record ForceGuard(ServerConfig.Cluster options, long memberId, MachineState stat
   private static final long READ_BYTES = 1 << 20;
   private static final long ASK_MILLIS = 3_000;
   private static final int SETTINGS_KEPT = 64;
+
+  /** A member that was just replacing its {@link StartingPorts} responds again within this time. */
+  private static final long PORT_SWITCH_MILLIS = 1_000;
 
   /** Reads the checkpoint's state without opening the store. */
   static ForceGuard of(ServerConfig.Cluster options, long memberId, DataDirectory directory)
@@ -119,20 +126,22 @@ record ForceGuard(ServerConfig.Cluster options, long memberId, MachineState stat
    * Refuses to split a cluster that can still elect a leader, or that another member has recovered.
    * A copy of a member's directory with other peer URLs is not a part of that cluster.
    */
-  void requireLostQuorum(long clusterId, List<String> peerUrls, PeerDirectory peers)
+  void requireLostQuorum(long clusterId, List<String> peerUrls, GrpcPeerDirectory peers)
       throws StartException {
-    if (!options.forceNewOnce() || peers.ask(peerUrls, ASK_MILLIS).isEmpty()) {
+    requireNoOtherForcedStart(peerUrls, peers);
+    boolean asInEtcd = !options.forceNewOnce() && options.forceNewToken().isEmpty();
+    if (asInEtcd || peers.ask(peerUrls, ASK_MILLIS).isEmpty()) {
       return;
     }
     for (String url : peerUrls) {
       for (MembersResponse response : peers.ask(List.of(url), ASK_MILLIS).stream().toList()) {
         List<Member> members = response.getMembersList().stream().map(Member::of).toList();
         Optional<Member> self = members.stream().filter(m -> m.id() == memberId).findAny();
-        if (self.isEmpty()
-            && state.getMembersList().stream().map(Member::of).anyMatch(this::isCopyOf)) {
+        if (self.isEmpty() && isCopy()) {
           return;
         }
-        if (self.isEmpty()) {
+        // With the flag, a removed member gets its own advice when its log has been replayed.
+        if (self.isEmpty() && (options.forceNewOnce() || response.getClusterId() != clusterId)) {
           throw new StartException(
               "failed to start",
               "force-new-cluster would found a second cluster, because the member at "
@@ -142,12 +151,45 @@ record ForceGuard(ServerConfig.Cluster options, long memberId, MachineState stat
                   + " and add this member to that cluster. To recover from this member instead,"
                   + " stop that cluster first (docs/troubleshooting.md)");
         }
-        if (response.getClusterId() == clusterId && !isCopyOf(self.get())) {
+        if (options.forceNewOnce()
+            && response.getClusterId() == clusterId
+            && !isCopyOf(self.get())) {
           requireMinority(clusterId, members, peers);
           return;
         }
       }
     }
+  }
+
+  private void requireNoOtherForcedStart(List<String> peerUrls, GrpcPeerDirectory peers)
+      throws StartException {
+    if (peerUrls.isEmpty() || isCopy()) {
+      return;
+    }
+    Optional<MembersResponse> other =
+        peers.ask(
+            peerUrls,
+            ASK_MILLIS,
+            response ->
+                response.getForcingMember() != 0 && response.getForcingMember() != memberId);
+    if (other.isPresent()) {
+      throw new StartException(
+          "failed to start",
+          "force-new-cluster would found a second cluster, because member "
+              + MemberIds.hex(other.get().getForcingMember())
+              + " is starting with that setting too. Use it on only one member"
+              + " (docs/troubleshooting.md)");
+    }
+    try {
+      Thread.sleep(PORT_SWITCH_MILLIS);
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+      throw new StartException("failed to start", "the forced start was interrupted");
+    }
+  }
+
+  private boolean isCopy() {
+    return state.getMembersList().stream().map(Member::of).anyMatch(this::isCopyOf);
   }
 
   /** Whether this process runs on a copy of that member's directory. */

@@ -53,7 +53,7 @@ final class ForcedCluster {
   }
 
   /** Checks a first use before anything is written, and returns the genesis that counts afterwards. */
-  static Genesis prepare(ServerConfig config, Genesis genesis, DataDirectory directory, FirstStart firstStart, PeerNetwork network)
+  static Genesis prepare(ServerConfig config, Genesis genesis, DataDirectory directory, FirstStart firstStart, PeerNetwork network, StartingPorts ports)
       throws IOException, StartException, DataDirectory.RefusedException {
     ForceGuard guard = ForceGuard.of(config.cluster(), genesis.memberId(), directory);
     if (!guard.isFirstUse()) {
@@ -68,6 +68,7 @@ final class ForcedCluster {
     if (directory.isFreshlyRestored()) {
       refuseAfterRestore(config, genesis);
     }
+    ports.announceForce(config, network, genesis.memberId());
     guard.requireLostQuorum(genesis.clusterId(), StoreOpener.peerUrls(config, directory, genesis), new GrpcPeerDirectory(network.channels()));
     String token = config.cluster().forceNewToken();
     return token.isEmpty() ? genesis : newIdentity(genesis, token, directory);

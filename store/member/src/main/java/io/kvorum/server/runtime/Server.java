@@ -172,7 +172,7 @@ public final class Server implements AutoCloseable {
       directory.repairIdentity(repairs);
       Genesis genesis = new GenesisLoader(config, directory, network, firstStart).load();
       if (config.cluster().forceNew()) {
-        genesis = ForcedCluster.prepare(config, genesis, directory, firstStart, network);
+        genesis = ForcedCluster.prepare(config, genesis, directory, firstStart, network, early);
       }
       directory.identify(MemberIds.hex(genesis.clusterId()), MemberIds.hex(genesis.memberId()));
       LOG.info(

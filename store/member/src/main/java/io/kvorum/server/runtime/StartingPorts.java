@@ -1,5 +1,10 @@
 package io.kvorum.server.runtime;
 
+import io.grpc.ServerServiceDefinition;
+import io.grpc.stub.StreamObserver;
+import io.kvorum.protocol.internal.MembersRequest;
+import io.kvorum.protocol.internal.MembersResponse;
+import io.kvorum.protocol.internal.PeerGrpc;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.config.Urls;
 import io.kvorum.server.front.BindException;
@@ -26,8 +31,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The ports of a member during its first start. A busy port refuses the start before the member
- * registers for discovery, converts a directory or stores a membership.
+ * The ports of a member during its first or a forced start. A busy port refuses the start before
+ * the member registers for discovery, converts a directory or stores a membership.
  *
  * <p>The peer ports listen and reject every request. Behind a proxy that accepts connections for a
  * closed port, members would otherwise all wait for the timeouts of each other's {@link EtcdProbe}.
@@ -47,6 +52,37 @@ final class StartingPorts implements AutoCloseable {
    * @param held recognises the metrics URLs on which this process listens already
    */
   void open(ServerConfig config, PeerNetwork network, Predicate<String> held) throws IOException {
+    listen(config, network, List.of());
+    ServerConfig.Listen listen = config.listen();
+    Set<SocketAddress> checked = new HashSet<>();
+    for (String url : ServerTls.addresses(listen.clientUrls())) {
+      requireFree(Urls.bindAddress(url), listen.reusePort() && loops.isEpoll(), checked);
+    }
+    Stream<String> metrics = listen.metricsUrls().stream().filter(held.negate());
+    for (String url : Stream.concat(listen.clientHttpUrls().stream(), metrics).toList()) {
+      requireFree(Urls.bindAddress(url), false, checked);
+    }
+  }
+
+  /**
+   * Tells the peers that ask, until the ports are closed, that this member forces a new cluster.
+   */
+  void announceForce(ServerConfig config, PeerNetwork network, long memberId) throws IOException {
+    var service =
+        new PeerGrpc.PeerImplBase() {
+          @Override
+          public void members(MembersRequest request, StreamObserver<MembersResponse> observer) {
+            observer.onNext(MembersResponse.newBuilder().setForcingMember(memberId).build());
+            observer.onCompleted();
+          }
+        };
+    close();
+    listen(config, network, List.of(service.bindService()));
+  }
+
+  private void listen(
+      ServerConfig config, PeerNetwork network, List<ServerServiceDefinition> services)
+      throws IOException {
     loops = EventLoops.single("starting").limitedBy(DescriptorBudget.ofThisProcess().peerPorts());
     HttpHandler starting =
         (request, responder) -> {
@@ -59,15 +95,7 @@ final class StartingPorts implements AutoCloseable {
     for (String url : ServerTls.addresses(listen.peerUrls())) {
       var tls = ServerTls.of(url, listen.peerUrls(), network.tls().peer());
       ports.add(
-          GrpcPort.open(Urls.bindAddress(url), loops, List.of(), List.of(), starting, tls, BOUNDS));
-    }
-    Set<SocketAddress> checked = new HashSet<>();
-    for (String url : ServerTls.addresses(listen.clientUrls())) {
-      requireFree(Urls.bindAddress(url), listen.reusePort() && loops.isEpoll(), checked);
-    }
-    Stream<String> metrics = listen.metricsUrls().stream().filter(held.negate());
-    for (String url : Stream.concat(listen.clientHttpUrls().stream(), metrics).toList()) {
-      requireFree(Urls.bindAddress(url), false, checked);
+          GrpcPort.open(Urls.bindAddress(url), loops, services, List.of(), starting, tls, BOUNDS));
     }
   }
 
