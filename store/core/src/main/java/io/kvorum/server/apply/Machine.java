@@ -65,7 +65,8 @@ public final class Machine implements StateMachine {
     }
 
     List<MachinePart> all() {
-      return List.of(members, leases, alarms, auth, standby);
+      // A standby must know that it is seeding before it has its source's leases.
+      return List.of(standby, members, leases, alarms, auth);
     }
   }
 

@@ -166,7 +166,8 @@ public final class AccessInterceptor implements ServerInterceptor {
     return token != null && token.startsWith(BEARER) ? token.substring(BEARER.length()) : token;
   }
 
-  private static String name(ServerCall<?, ?> call, Metadata headers) {
+  /** The certificate name that a call is made under; null without one. */
+  public static String name(ServerCall<?, ?> call, Metadata headers) {
     if (call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InProcessSocketAddress) {
       byte[] name = headers.get(CALLER_NAME);
       return name == null ? null : new String(name, StandardCharsets.UTF_8);

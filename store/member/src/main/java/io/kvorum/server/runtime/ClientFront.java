@@ -21,6 +21,7 @@ import io.kvorum.server.load.JsonParsing;
 import io.kvorum.server.metrics.CallMeter;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.ProcessMetrics;
+import io.kvorum.server.standby.FirstSeedInterceptor;
 import io.kvorum.server.standby.StandbyInterceptor;
 import io.kvorum.server.standby.StandbyMetrics;
 import io.kvorum.server.usage.UsageMetrics;
@@ -166,6 +167,10 @@ final class ClientFront {
     all.put(InterceptorOrder.RESPONSE_MEMORY, new AnswerLimits());
     all.put(InterceptorOrder.STANDBY, new StandbyInterceptor(shared.standby));
     all.put(InterceptorOrder.CALL_RULES, callRules);
+    all.put(
+        InterceptorOrder.FIRST_SEED,
+        new FirstSeedInterceptor(
+            shared.standby, member.current().get().auth().clientCertificates()));
     all.put(InterceptorOrder.ACCESS, permissions);
     all.put(
         InterceptorOrder.HISTORY_HEADER,

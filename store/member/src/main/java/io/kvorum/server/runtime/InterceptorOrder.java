@@ -40,6 +40,12 @@ enum InterceptorOrder {
    */
   CALL_RULES,
 
+  /**
+   * It comes before authentication, so a call that meets the end of the seed is checked by one of
+   * them.
+   */
+  FIRST_SEED,
+
   /** Authentication gives the services the identity of the caller. */
   ACCESS,
 

@@ -13,8 +13,8 @@ import java.util.Set;
 
 /**
  * Refuses the calls that a standby cannot serve and that do not go through the log: keep-alives
- * that it cannot forward to the source, and everything that reads keys while it has no complete
- * copy.
+ * that it cannot forward to the source, and everything that reads keys or leases while it has no
+ * complete copy.
  */
 public final class StandbyInterceptor implements ServerInterceptor {
   private static final Status SEEDING =
@@ -29,6 +29,8 @@ public final class StandbyInterceptor implements ServerInterceptor {
           "etcdserverpb.KV/RangeStream",
           "etcdserverpb.KV/Txn",
           WATCH,
+          "etcdserverpb.Lease/LeaseLeases",
+          "etcdserverpb.Lease/LeaseTimeToLive",
           "etcdserverpb.Maintenance/Snapshot",
           "etcdserverpb.Maintenance/HashKV",
           "kvorum.v1.Backup");

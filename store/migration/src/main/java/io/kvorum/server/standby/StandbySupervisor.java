@@ -59,6 +59,7 @@ public final class StandbySupervisor implements AutoCloseable {
   private final Supplier<StandbyConfig> config;
   private final ScheduledExecutorService timer;
   private final LagMeter lag;
+  private final SourceLogin login;
   private final int levelAtStart;
   private final AtomicBoolean proposing = new AtomicBoolean();
   private final List<CompletableFuture<Void>> waiting = new ArrayList<>();
@@ -76,6 +77,8 @@ public final class StandbySupervisor implements AutoCloseable {
   /** A new cluster becomes a standby only then, so that a wrong --standby-of leaves no trace. */
   private volatile boolean sourceResponded;
 
+  private volatile Optional<Boolean> sourceHasAuth = Optional.empty();
+
   /** When the leader last had no problem. */
   private volatile long healthyAt = System.nanoTime();
 
@@ -86,6 +89,7 @@ public final class StandbySupervisor implements AutoCloseable {
       LocalCluster local, Supplier<StandbyConfig> config, ScheduledExecutorService timer) {
     this.local = local;
     this.lag = local.lag();
+    this.login = new SourceLogin(local.clusterId());
     this.config = config;
     this.timer = timer;
     this.settings = config.get();
@@ -146,6 +150,19 @@ public final class StandbySupervisor implements AutoCloseable {
     return waiting.getLast();
   }
 
+  StandbyConfig settings() {
+    return settings;
+  }
+
+  SourceLogin login() {
+    return login;
+  }
+
+  /** What the source has said during the first seed. Empty until it has accepted this member. */
+  Optional<Boolean> sourceHasAuth() {
+    return sourceHasAuth;
+  }
+
   LocalCluster local() {
     return local;
   }
@@ -187,6 +204,7 @@ public final class StandbySupervisor implements AutoCloseable {
     if (!config.get().equals(settings)) {
       settings = config.get();
       sourceResponded = false;
+      sourceHasAuth = Optional.empty();
       lagWorkers = stop(lagWorkers);
       leaderWorkers = stop(leaderWorkers);
     }
@@ -202,6 +220,9 @@ public final class StandbySupervisor implements AutoCloseable {
     RaftStatus raft = local.kernel().raft().get();
     lag.memberIsAt(System.nanoTime(), local.revision());
     logState();
+    if (isSeeding()) {
+      login.load(settings);
+    }
     if (state.getProblem().isEmpty()) {
       healthyAt = System.nanoTime();
     }
@@ -283,16 +304,23 @@ public final class StandbySupervisor implements AutoCloseable {
                 .run(following, schedule);
           }
         };
-    SourceWorker.Work state =
-        (_, worked) -> StateFollower.run(local, following::get, schedule, worked);
     return List.of(
         worker("standby-keys", cluster(settings).orElseThrow(), keys),
-        SourceWorker.start(
+        stateWorker(
             "standby-state",
-            cluster(settings).orElseThrow(),
-            local,
-            endpoint -> "cannot copy the source's leases, users or compactions",
-            state));
+            following::get,
+            (follower, current, worked) -> follower.followData(current, schedule, worked)),
+        stateWorker("standby-users", following::get, StateFollower::followUsers));
+  }
+
+  private SourceWorker stateWorker(
+      String name, Supplier<Optional<SourceSession>> following, StateFollower.Task task) {
+    return SourceWorker.start(
+        name,
+        cluster(settings).orElseThrow(),
+        local,
+        endpoint -> "cannot copy the source's leases, users or compactions",
+        (_, worked) -> StateFollower.run(local, following, task, worked));
   }
 
   private void logState() {
@@ -331,6 +359,9 @@ public final class StandbySupervisor implements AutoCloseable {
         long revision = local.revision();
         ResponseHeader header = source.header();
         lag.sourceReported(header.getRevision());
+        if (isSeeding() && !sourceHasAuth.orElse(false)) {
+          sourceHasAuth = Optional.of(source.authStatus().getEnabled());
+        }
         sourceResponded = true;
         // The revision of another cluster or history says nothing about what this member lacks.
         StoredStandby state = local.state();

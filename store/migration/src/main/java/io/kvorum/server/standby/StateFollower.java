@@ -30,7 +30,7 @@ final class StateFollower {
   private static final int ROUNDS_PER_PING = 20;
 
   /** AuthStatus goes through the source's Raft log, so it is asked less often. */
-  private static final int ROUNDS_PER_AUTH_CHECK = 5;
+  private static final Duration AUTH_CHECK_TIME = Duration.ofSeconds(5);
 
   /**
    * Listing many leases costs the source time, so a round pauses this many times as long as that
@@ -53,6 +53,13 @@ final class StateFollower {
   private final RemoteCluster source;
   private long lastLeaseChecked = Long.MIN_VALUE;
 
+  /** Work that lasts as long as its session is the current one. */
+  @FunctionalInterface
+  interface Task {
+    void runWhile(StateFollower follower, BooleanSupplier current, Runnable worked)
+        throws IOException, InterruptedException;
+  }
+
   /** The caller has checked that the session's source continues this cluster's history. */
   StateFollower(LocalCluster local, SourceSession session) {
     this.local = local;
@@ -64,17 +71,14 @@ final class StateFollower {
    * Runs on the leader, in the sessions of {@link KeyFollower}, and ends only with an exception.
    */
   static void run(
-      LocalCluster local,
-      Supplier<Optional<SourceSession>> following,
-      ComparisonSchedule schedule,
-      Runnable worked)
+      LocalCluster local, Supplier<Optional<SourceSession>> following, Task task, Runnable worked)
       throws IOException, InterruptedException {
     while (true) {
       Optional<SourceSession> session = following.get();
       BooleanSupplier current = () -> following.get().equals(session);
       try {
         if (session.isPresent()) {
-          new StateFollower(local, session.get()).runWhile(current, schedule, worked);
+          task.runWhile(new StateFollower(local, session.get()), current, worked);
         }
       } catch (StatusRuntimeException failed) {
         if (current.getAsBoolean()) {
@@ -86,7 +90,17 @@ final class StateFollower {
     }
   }
 
-  private void runWhile(BooleanSupplier current, ComparisonSchedule schedule, Runnable worked)
+  /** Has a thread of its own, so that no comparison or list of leases delays a revocation. */
+  void followUsers(BooleanSupplier current, Runnable worked)
+      throws IOException, InterruptedException {
+    while (current.getAsBoolean()) {
+      syncAuth();
+      worked.run();
+      Thread.sleep(AUTH_CHECK_TIME);
+    }
+  }
+
+  void followData(BooleanSupplier current, ComparisonSchedule schedule, Runnable worked)
       throws IOException, InterruptedException {
     for (long round = 0; current.getAsBoolean(); round++) {
       long began = System.nanoTime();
@@ -98,9 +112,6 @@ final class StateFollower {
               ROUND_TIME.toNanos(),
               PAUSE_MAX.toNanos());
       syncCompaction();
-      if (round % ROUNDS_PER_AUTH_CHECK == 0) {
-        syncAuth();
-      }
       if (round % ROUNDS_PER_PING == 0) {
         session.confirm();
       }
@@ -187,6 +198,8 @@ final class StateFollower {
     if (!source.authStatus().equals(local.authStatus())) {
       try (SnapshotReader snapshot = local.snapshotOf(source)) {
         session.confirm();
+        // Another member may have stored newer users during the download.
+        local.catchUp();
         if (local.auth().stored().equals(users)) {
           SourceCheck.requireLaterUsers(users, snapshot.auth());
           local.replaceAuth(snapshot.auth());
