@@ -1,5 +1,6 @@
 package io.kvorum.files;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -46,6 +47,18 @@ public final class CheckedFiles {
     return attributes(file, LinkOption.NOFOLLOW_LINKS)
         .filter(BasicFileAttributes::isSymbolicLink)
         .isPresent();
+  }
+
+  /**
+   * Returns the free space of a file's volume. {@link File#getUsableSpace} reports an error as 0.
+   */
+  public static long usableBytes(Path file) throws IOException {
+    File volume = file.toFile();
+    long free = volume.getUsableSpace();
+    if (free == 0 && volume.getTotalSpace() == 0) {
+      throw new IOException("cannot measure the free space of " + file);
+    }
+    return free > 0 ? free : volume.getUsableSpace();
   }
 
   /** Returns all entries of a directory in order, and none if there is no such directory. */
