@@ -36,6 +36,11 @@ public final class HistoryId {
     return id == 0 ? "" : HexFormat.of().toHexDigits(id);
   }
 
+  /** Returns whether an id came from {@link #forRunningHistory}. */
+  public static boolean isLate(long id) {
+    return (id & 1) != 0;
+  }
+
   /** Returns whether a formatted id came from {@link #forRunningHistory}. */
   static boolean isLate(String id) {
     return ODD_DIGITS.indexOf(id.charAt(id.length() - 1)) >= 0;

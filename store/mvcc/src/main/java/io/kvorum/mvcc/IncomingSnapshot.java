@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * One attempt to receive another member's {@link SnapshotFiles}. The store's own state does not
@@ -21,6 +22,9 @@ public interface IncomingSnapshot extends AutoCloseable {
    *     the rest of the snapshot
    */
   void write(String name, long offset, ByteBuffer data) throws IOException;
+
+  /** Returns the snapshot's checkpoint, once the first file has arrived. */
+  Optional<RevisionLog.Manifest> checkpoint();
 
   /**
    * Does all the remaining work that involves values, and fills an empty directory for {@link

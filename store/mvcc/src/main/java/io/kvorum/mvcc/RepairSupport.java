@@ -47,6 +47,11 @@ public interface RepairSupport {
    */
   void reopen(StoreCorruptException damage, boolean replace);
 
+  /**
+   * Deletes files that were set aside, if the store could not take so many more bytes beside them.
+   */
+  void makeRoom(long bytes);
+
   /** Whether the member is shutting down, so that no thread may wait for a repair. */
   boolean isStopping();
 }

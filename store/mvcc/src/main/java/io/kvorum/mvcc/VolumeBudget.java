@@ -16,6 +16,7 @@ public record VolumeBudget(long totalBytes) {
   private static final long FILE_BYTES_MAX = 64L << 20;
   private static final int FILES_PER_VOLUME = 64;
   private static final int RESERVED_FILES = 4;
+  private static final int AMPLE_RESERVES = 4;
   private static final long RESERVED_REQUEST_BYTES = 8L << 20;
 
   /** Returns the budget of the volume that holds an existing directory. */
@@ -35,5 +36,12 @@ public record VolumeBudget(long totalBytes) {
    */
   public long reserveBytes() {
     return (long) RESERVED_FILES * fileBytes() + RESERVED_REQUEST_BYTES;
+  }
+
+  /**
+   * Files are set aside only while this much stays free. Above it, a member economizes on nothing.
+   */
+  public long ampleBytes() {
+    return AMPLE_RESERVES * reserveBytes();
   }
 }

@@ -30,6 +30,7 @@ public final class Members implements MemberState {
   private final List<Listener> listeners = new CopyOnWriteArrayList<>();
   private volatile ClusterView view;
   private volatile History history = History.UNKNOWN;
+  private volatile History recorded = History.UNKNOWN;
   private volatile boolean historyWanted;
   private volatile List<Long> usedForceSettings = List.of();
 
@@ -52,6 +53,17 @@ public final class Members implements MemberState {
   /** The history that the newest applied state belongs to. */
   public History history() {
     return history;
+  }
+
+  /** The history of this member's files. It is known before the log has been applied as far as its id. */
+  public History historyOfFiles() {
+    History applied = history;
+    return applied.isKnown() ? applied : recorded;
+  }
+
+  /** Sets what an earlier run has recorded as {@link #historyOfFiles}. Only before consensus starts. */
+  public void recallHistory(History earlier) {
+    recorded = earlier;
   }
 
   /** Whether a member has asked for the history id since the log last carried it. */

@@ -8,6 +8,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.kvorum.protocol.internal.PeerGrpc;
+import io.kvorum.server.cluster.History;
 import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.cluster.Members;
 import io.kvorum.server.front.ExtensionFrames;
@@ -21,7 +22,7 @@ import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /**
- * Checks who calls on the peer port: the right cluster and initial data, meant for this member, not removed. Only the question who the members are is open to
+ * Checks who calls on the peer port: the right cluster, initial data and history, meant for this member, not removed. Only the question who the members are is open to
  * anyone, for a member that joins has no id yet.
  */
 final class PeerGate implements ServerInterceptor {
@@ -78,7 +79,15 @@ final class PeerGate implements ServerInterceptor {
       warn("refused a peer", from, "error", PeerIdentity.STATE_MISMATCH);
       return refuse(call, Status.FAILED_PRECONDITION.withDescription(PeerIdentity.STATE_MISMATCH));
     }
-    if (members.view().isRemoved(from)) {
+    History own = self.history().get();
+    Long history = id(headers.get(PeerIdentity.HISTORY));
+    boolean removed = members.view().isRemoved(from);
+    // A member that a forced start has dropped has the earlier history, and must learn that it was removed.
+    if (history != null && own.contradicts(history) && !(removed && own.id() != own.origin())) {
+      warn("ignoring a member of another cluster with the same id", from, "error", PeerIdentity.HISTORY_MISMATCH);
+      return refuse(call, Status.FAILED_PRECONDITION.withDescription(PeerIdentity.HISTORY_MISMATCH));
+    }
+    if (removed) {
       return refuse(call, Status.FAILED_PRECONDITION.withDescription(PeerIdentity.REMOVED));
     }
     if (to != self.memberId()) {

@@ -2,6 +2,7 @@ package io.kvorum.server.peer;
 
 import io.grpc.Metadata;
 import io.kvorum.server.cluster.Genesis;
+import io.kvorum.server.cluster.History;
 import io.kvorum.server.cluster.MemberIds;
 import java.util.List;
 import java.util.function.Supplier;
@@ -13,12 +14,14 @@ import java.util.function.Supplier;
  * @param memberId unsigned
  * @param peerUrls where it is reached now
  * @param initialState see {@link Genesis#initialState}
+ * @param history the history that its files hold now
  */
-public record PeerIdentity(long clusterId, long memberId, Supplier<List<String>> peerUrls, long initialState) {
+public record PeerIdentity(long clusterId, long memberId, Supplier<List<String>> peerUrls, long initialState, Supplier<History> history) {
   static final Metadata.Key<String> CLUSTER = key("kvorum-cluster-id");
   static final Metadata.Key<String> FROM = key("kvorum-from");
   static final Metadata.Key<String> TO = key("kvorum-to");
   static final Metadata.Key<String> INITIAL_STATE = key("kvorum-initial-state");
+  static final Metadata.Key<String> HISTORY = key("kvorum-history-id");
   static final Metadata.Key<String> URLS = key("kvorum-peer-urls");
 
   /** Present if the caller reads messages from the response side of its stream ({@link ReturnPath}). */
@@ -28,10 +31,13 @@ public record PeerIdentity(long clusterId, long memberId, Supplier<List<String>>
   static final String MEMBER_MISMATCH = "member ID mismatch";
   static final String STATE_MISMATCH =
       "the members began with different data; restore or import all of them from the same backup, to the same point and with the same options";
+  static final String HISTORY_MISMATCH =
+      "the members hold different histories, because one of them was emptied, restored or forced into a new cluster. Stop all members, and choose the data to keep"
+          + " (docs/troubleshooting.md)";
   static final String REMOVED = "the member has been permanently removed from the cluster";
 
   public PeerIdentity(long clusterId, long memberId, Supplier<List<String>> peerUrls) {
-    this(clusterId, memberId, peerUrls, Genesis.UNKNOWN_STATE);
+    this(clusterId, memberId, peerUrls, Genesis.UNKNOWN_STATE, () -> History.UNKNOWN);
   }
 
   /** Raft takes equal log positions for equal data, and all restored members begin at the same position. */
@@ -60,6 +66,7 @@ public record PeerIdentity(long clusterId, long memberId, Supplier<List<String>>
     headers.put(FROM, MemberIds.hex(memberId));
     headers.put(TO, MemberIds.hex(to));
     headers.put(INITIAL_STATE, MemberIds.hex(initialState));
+    headers.put(HISTORY, MemberIds.hex(history.get().id()));
     headers.put(URLS, String.join(",", peerUrls.get()));
     return headers;
   }

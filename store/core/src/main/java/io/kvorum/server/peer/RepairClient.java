@@ -11,9 +11,11 @@ import io.kvorum.mvcc.IncomingSnapshot;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.RepairSupport.Fetched;
 import io.kvorum.mvcc.RepairSupport.Wanted;
+import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.SnapshotFiles;
 import io.kvorum.mvcc.WorkListener;
 import io.kvorum.mvcc.WorkStep;
+import io.kvorum.protocol.internal.MachineState;
 import io.kvorum.protocol.internal.PeerRepairGrpc;
 import io.kvorum.protocol.internal.RepairCheckpointRequest;
 import io.kvorum.protocol.internal.RepairRecordsRequest;
@@ -33,6 +35,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
@@ -50,6 +53,9 @@ public final class RepairClient {
 
   /** This member is asked first, so that a repair waits only once for one that is unreachable. */
   private volatile long lastSource;
+
+  /** The index of each member's checkpoint that did not prove its history. A later one may. */
+  private final Map<Long, Long> refusedIndexes = new ConcurrentHashMap<>();
 
   public RepairClient(PeerIdentity self, PeerChannels channels) {
     this.self = self;
@@ -142,12 +148,18 @@ public final class RepairClient {
       Member member, long indexMin, MvccStore into, Path prepared, WorkListener work)
       throws IOException {
     RepairCheckpointRequest request =
-        RepairCheckpointRequest.newBuilder().setIndexMin(indexMin).build();
-    return call(member, stub -> receive(stub.checkpoint(request), into, prepared, work));
+        RepairCheckpointRequest.newBuilder()
+            .setIndexMin(Math.max(indexMin, refusedIndexes.getOrDefault(member.id(), 0L) + 1))
+            .build();
+    return call(member, stub -> receive(member, stub.checkpoint(request), into, prepared, work));
   }
 
-  private static long receive(
-      BlockingClientCall<?, SnapshotPart> call, MvccStore into, Path prepared, WorkListener work)
+  private long receive(
+      Member member,
+      BlockingClientCall<?, SnapshotPart> call,
+      MvccStore into,
+      Path prepared,
+      WorkListener work)
       throws StatusException, IOException {
     SnapshotPart offer = next(call);
     if (offer == null || !offer.hasOffer()) {
@@ -163,11 +175,16 @@ public final class RepairClient {
     try (IncomingSnapshot incoming = into.receive(offered)) {
       Set<String> wanted =
           incoming.wanted().stream().map(SnapshotFiles.Entry::name).collect(Collectors.toSet());
+      boolean proven = false;
       for (SnapshotPart part = next(call); part != null; part = next(call)) {
         SnapshotChunk chunk = part.getChunk();
         if (wanted.contains(chunk.getName())) {
           incoming.write(
               chunk.getName(), chunk.getOffset(), chunk.getData().asReadOnlyByteBuffer());
+        }
+        if (!proven && incoming.checkpoint().isPresent()) {
+          requireOwnHistory(member, incoming.checkpoint().get());
+          proven = true;
         }
         work.advance(WorkStep.DOWNLOAD, chunk.getData().size());
         bytes += chunk.getData().size();
@@ -175,6 +192,19 @@ public final class RepairClient {
       incoming.finish(prepared);
     }
     return bytes;
+  }
+
+  /** A member of 0.5.0 gives its checkpoint to a caller of any history, so the content decides. */
+  private void requireOwnHistory(Member member, RevisionLog.Manifest checkpoint)
+      throws IOException {
+    long offered = MachineState.parseFrom(checkpoint.machineState()).getHistoryId();
+    if (self.history().get().contradicts(offered)) {
+      throw new IOException(PeerIdentity.HISTORY_MISMATCH);
+    }
+    if (!self.history().get().isContinuedBy(offered)) {
+      refusedIndexes.put(member.id(), checkpoint.index());
+      throw new IOException("it does not have this member's history id; asking for a later one");
+    }
   }
 
   /** Returns null after the last part. */

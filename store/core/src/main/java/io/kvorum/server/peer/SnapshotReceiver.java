@@ -7,11 +7,13 @@ import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.files.WriteGuard;
 import io.kvorum.mvcc.IncomingSnapshot;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.SnapshotFiles;
 import io.kvorum.mvcc.WorkStep;
 import io.kvorum.mvcc.segment.NoSpaceException;
+import io.kvorum.protocol.internal.MachineState;
 import io.kvorum.protocol.internal.PeerGrpc;
 import io.kvorum.protocol.internal.SnapshotChunk;
 import io.kvorum.protocol.internal.SnapshotFile;
@@ -24,6 +26,7 @@ import io.kvorum.raft.node.RaftNode;
 import io.kvorum.server.base.FileTrees;
 import io.kvorum.server.base.WorkProgress;
 import io.kvorum.server.base.WorkProgress.Activity;
+import io.kvorum.server.cluster.History;
 import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.logging.Log;
 import java.io.IOException;
@@ -37,6 +40,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -65,6 +69,8 @@ public final class SnapshotReceiver implements AutoCloseable {
   private final FailPoint failPoint;
   private final WorkProgress progress;
   private final Consumer<String> noSpace;
+  private final Supplier<History> history;
+  private final WriteGuard guard;
   private final ExecutorService disk =
       Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name("kvorum-snapshot-receive").factory());
 
@@ -84,11 +90,14 @@ public final class SnapshotReceiver implements AutoCloseable {
    *     {@code .installed}
    */
   public SnapshotReceiver(Path memberDirectory, MvccStore store, RaftNode node, FailPoint failPoint, WorkProgress progress) throws IOException {
-    this(memberDirectory, store, node, failPoint, progress, _ -> {});
+    this(memberDirectory, store, node, failPoint, progress, _ -> {}, () -> History.UNKNOWN, WriteGuard.NONE);
   }
 
-  /** As the other constructor. {@code noSpace} is told why a snapshot did not fit on the disk. */
-  public SnapshotReceiver(Path memberDirectory, MvccStore store, RaftNode node, FailPoint failPoint, WorkProgress progress, Consumer<String> noSpace) throws IOException {
+  /** As the other constructor. {@code noSpace} is told why a snapshot did not fit on the disk. A snapshot of another history is refused. */
+  public SnapshotReceiver(Path memberDirectory, MvccStore store, RaftNode node, FailPoint failPoint, WorkProgress progress, Consumer<String> noSpace, Supplier<History> history, WriteGuard guard)
+      throws IOException {
+    this.history = history;
+    this.guard = guard;
     this.noSpace = noSpace;
     this.progress = progress;
     this.memberDirectory = memberDirectory;
@@ -287,7 +296,12 @@ public final class SnapshotReceiver implements AutoCloseable {
       if (chunk.getOffset() + chunk.getData().size() == lengths.getOrDefault(chunk.getName(), -1L)) {
         failPoint.reached("peer.snapshot.before-sync");
       }
+      boolean checked = incoming.checkpoint().isPresent();
       incoming.write(chunk.getName(), chunk.getOffset(), chunk.getData().asReadOnlyByteBuffer());
+      // A sender of 0.5.0 does not name its history in the call.
+      if (!checked && incoming.checkpoint().isPresent() && history.get().contradicts(MachineState.parseFrom(incoming.checkpoint().get().machineState()).getHistoryId())) {
+        throw new IOException(PeerIdentity.HISTORY_MISMATCH);
+      }
       failPoint.reached("peer.snapshot.chunk-written");
       presentBytes += chunk.getData().size();
       if (presentBytes > mostBytes) {
@@ -300,6 +314,7 @@ public final class SnapshotReceiver implements AutoCloseable {
       if (incoming == null) {
         throw new IOException("received the end of the snapshot before the offer or twice");
       }
+      guard.check();
       Path directory = Files.createDirectory(memberDirectory.resolve(DIRECTORY_PREFIX + ++directories));
       try {
         incoming.finish(directory);

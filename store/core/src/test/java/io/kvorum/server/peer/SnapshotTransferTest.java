@@ -6,12 +6,14 @@ import static io.kvorum.server.peer.TestPeer.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.mvcc.WorkStep;
+import io.kvorum.protocol.internal.MachineState;
 import io.kvorum.raft.FailPoint;
 import io.kvorum.raft.Membership;
 import io.kvorum.raft.Message;
 import io.kvorum.raft.SnapshotMeta;
 import io.kvorum.server.base.FreePorts;
 import io.kvorum.server.base.WorkProgress;
+import io.kvorum.server.cluster.History;
 import io.kvorum.server.cluster.Member;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,6 +32,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Real files over real loopback sockets, from member 1 to member 2. */
 class SnapshotTransferTest {
@@ -99,6 +103,19 @@ class SnapshotTransferTest {
 
     assertThat(one.node.snapshotReports).containsExactly(true);
     assertThat(two.node.snapshotDirectories.getFirst().resolve("segment")).hasBinaryContent(source.files.get("segment"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 20, false", "20, 0, false", "0, 10, true", "10, 10, true", "21, 21, true"})
+  void aSnapshotIsRefusedIfItsCallOrItsContentNamesAnotherHistory(long inCall, long inContent, boolean installed) throws Exception {
+    source.files.put("manifest-state", MachineState.newBuilder().setClusterId(CLUSTER).setHistoryId(inContent).build().toByteArray());
+    start();
+    one.history = new History(inCall, inCall);
+    two.history = new History(10, 10);
+    announce();
+    awaitReports(1);
+    assertThat(one.node.snapshotReports).containsExactly(installed);
+    assertThat(two.node.snapshotDirectories).hasSize(installed ? 1 : 0);
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.kvorum.server.peer;
 import io.kvorum.mvcc.DiskSpace;
 import io.kvorum.mvcc.IncomingSnapshot;
 import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.SnapshotFiles;
 import io.kvorum.protocol.internal.MachineState;
 import io.kvorum.protocol.internal.StoredMember;
@@ -13,6 +14,7 @@ import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -65,6 +67,11 @@ final class StubStore {
     public void write(String name, long offset, ByteBuffer data) {
       arrived.get(name).position((int) offset).put(data);
       chunks.incrementAndGet();
+    }
+
+    @Override
+    public Optional<RevisionLog.Manifest> checkpoint() {
+      return Optional.ofNullable(arrived.get("manifest-state")).map(state -> new RevisionLog.Manifest(index, 5, 100, -1, state.array()));
     }
 
     @Override

@@ -70,6 +70,8 @@ final class Consensus {
             random,
             opened.telemetry().listeners());
     Members members = replica.members();
+    StoreIdentity stored = opened.storeRepairs().identity;
+    members.recallHistory(stored.history());
     members.listen(view -> directory.noteFeatureLevel(view.featureLevel()));
     PeerUrlsFile peerUrls = new PeerUrlsFile(directory.member());
     members.listen(
@@ -85,7 +87,11 @@ final class Consensus {
 
     identity =
         new PeerIdentity(
-            genesis.clusterId(), id, () -> peerUrls(id, config), genesis.initialState());
+            genesis.clusterId(),
+            id,
+            () -> peerUrls(id, config),
+            genesis.initialState(),
+            members::historyOfFiles);
     opened.storeRepairs().connect(new RepairClient(identity, network.channels()), members);
     var _ = opened.storeRepairs().reopenNeeded().thenAccept(failure::complete);
     lostData =
@@ -103,6 +109,8 @@ final class Consensus {
     node =
         new RaftOpener(config, genesis, opened, replica, lostData)
             .open(transport, network.loop(), space, random);
+    // Not earlier, because the id of a forced start must be in the manifest first.
+    members.listen(_ -> stored.record(members.historyOfFiles()));
     var _ = node.failure().thenAccept(lostData::raftFailed);
 
     // Only the alarm stops other members from admitting writes that fill this disk, so it may be
@@ -152,7 +160,9 @@ final class Consensus {
             node,
             opened.failPoint(),
             opened.progress(),
-            space.shortage::snapshotRefused);
+            space.shortage::snapshotRefused,
+            members::historyOfFiles,
+            directory.guard());
   }
 
   RaftStatus status() {

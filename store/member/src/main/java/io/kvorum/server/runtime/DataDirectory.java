@@ -122,6 +122,9 @@ public final class DataDirectory implements AutoCloseable {
       if (!canRepairLog(member, log)) {
         checkLog(root, member, log);
       }
+      if (CheckedFiles.isSymbolicLink(member.resolve("store")) && !CheckedFiles.exists(member.resolve("store"))) {
+        throw new RefusedException(member.resolve("store") + " is a broken link; mount the missing volume, or correct the link");
+      }
       make(log);
       make(member.resolve("store"));
       FilePermissionFixer owners = new FilePermissionFixer();

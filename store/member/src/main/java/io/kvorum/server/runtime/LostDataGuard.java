@@ -9,7 +9,6 @@ import io.kvorum.protocol.internal.RaftMessages;
 import io.kvorum.raft.LostEntriesException;
 import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.cluster.Bootstrap;
-import io.kvorum.server.cluster.History;
 import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.cluster.Members;
 import io.kvorum.server.logging.Log;
@@ -159,10 +158,8 @@ final class LostDataGuard implements MessageGuard {
     return !lost && !foreign;
   }
 
-  /** Only a cluster's first history id is compared, because the log can replace the id later. */
   private long foundingId() {
-    History history = members.history();
-    return history.id() == history.origin() ? history.id() : 0;
+    return members.historyOfFiles().foundingId();
   }
 
   /** Stops this member because Raft has stopped. */

@@ -196,6 +196,7 @@ final class Member implements AutoCloseable {
                 LOCK_CHECK_MILLIS,
                 TimeUnit.MILLISECONDS);
     scrubber.start(threads.scrubber());
+    opened.storeRepairs().setAside.start(opened.store(), threads.scrubber());
     etcdPeers.watch(threads.timer(), consensus.failure::complete);
     announcer.start();
     MemberContext context = consensus.context;

@@ -45,12 +45,14 @@ record MemberResources(
     MvccStore store = null;
     SegmentedLog log = null;
     try {
-      StoreRepairs storeRepairs = new StoreRepairs(repairs);
+      StoreRepairs storeRepairs =
+          new StoreRepairs(
+              repairs, new StoreIdentity(directory, genesis), new SetAsideTrimmer(directory));
       var storeOptions =
           new MvccOptions(MvccOptions.DEFAULT.reserveBytes(), false, failPoint, progress);
       store =
-          new StoreOpener(config, directory, genesis, network.channels(), repairs)
-              .open(storeOptions.repairingWith(storeRepairs), earlier);
+          new StoreOpener(config, directory, genesis, network.channels(), repairs, storeRepairs)
+              .open(storeOptions.repairingWith(storeRepairs).guardedBy(directory.guard()), earlier);
       store.observe(disk);
       progress.begin(WorkStep.APPLY, 0);
       LogOptions logOptions =

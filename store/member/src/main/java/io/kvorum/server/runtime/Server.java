@@ -1,6 +1,7 @@
 package io.kvorum.server.runtime;
 
 import io.kvorum.files.WriteGuard;
+import io.kvorum.mvcc.segment.NewerFormatException;
 import io.kvorum.raft.LogView;
 import io.kvorum.raft.log.LogContradictionException;
 import io.kvorum.raft.log.LogCorruptException;
@@ -126,7 +127,7 @@ public final class Server implements AutoCloseable {
       return server;
     } catch (BindException taken) {
       throw new StartException("failed to start", taken.getMessage());
-    } catch (DataDirectory.RefusedException | LogContradictionException | WriteGuard.ReplacedException refused) {
+    } catch (DataDirectory.RefusedException | LogContradictionException | NewerFormatException | WriteGuard.ReplacedException refused) {
       throw new StartException("data directory refused", refused.getMessage());
     } catch (LogCorruptException damaged) {
       throw Member.damaged(damaged);

@@ -1,13 +1,17 @@
 package io.kvorum.server.runtime;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.kvorum.files.CheckedFiles;
+import io.kvorum.files.FileErrors;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreCorruptException;
 import io.kvorum.mvcc.segment.NoSpaceException;
 import io.kvorum.mvcc.segment.StoreDirectory;
+import io.kvorum.mvcc.segment.StoreSurvey;
 import io.kvorum.mvcc.store.VersionedStore;
 import io.kvorum.protocol.internal.MachineState;
+import io.kvorum.raft.log.LogCorruptException;
 import io.kvorum.raft.log.LogReader;
 import io.kvorum.server.base.FileTrees;
 import io.kvorum.server.base.PrivateFiles;
@@ -25,6 +29,7 @@ import io.kvorum.server.peer.PeerIdentity;
 import io.kvorum.server.peer.RepairClient;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,16 +43,20 @@ import java.util.stream.Stream;
  * The WAL and the vote stay, so the member forgets nothing that it has acknowledged.
  *
  * <ol>
+ *   <li>{@link StoreChecks} refuses intact files that disagree.
  *   <li>The peers in the {@link PeerUrlsFile} and in the manifest are asked for the current
  *       members. Without a manifest, those of the genesis and the flags are asked too. Without any
  *       peer, the start is refused.
- *   <li>Each member in turn is asked for a checkpoint that the own WAL continues. It needs no
- *       leader. If none has one, the start waits, says why, and asks again every two seconds.
+ *   <li>Each member in turn is asked for a checkpoint that the own WAL continues, and that has the
+ *       own history id. If no file has that id, no intact own record may differ from the
+ *       checkpoint. It needs no leader. If none has one, the start waits, says why, and asks again
+ *       every two seconds.
  *   <li>The checkpoint becomes a complete store in {@code member/replacement}. A crash leaves the
  *       damaged store as it was, and the next start begins again. Only if the volume can hold one
- *       but not both, and two other members have offered a checkpoint, are the old segments deleted
- *       first.
- *   <li>Its files then move into the store's directory, with the manifest last.
+ *       but not both, and two other members have offered a checkpoint with that id, are the old
+ *       segments deleted first.
+ *   <li>The old files are set aside. The new ones then move into the store's directory, with the
+ *       manifest last.
  * </ol>
  */
 final class StoreOpener {
@@ -61,6 +70,8 @@ final class StoreOpener {
   private final Genesis genesis;
   private final PeerChannels channels;
   private final RepairLog repairs;
+  private final StoreIdentity identity;
+  private final SetAsideTrimmer setAside;
   private final Path staging;
 
   StoreOpener(
@@ -68,26 +79,34 @@ final class StoreOpener {
       DataDirectory directory,
       Genesis genesis,
       PeerChannels channels,
-      RepairLog repairs) {
+      RepairLog repairs,
+      StoreRepairs support) {
     this.config = config;
     this.directory = directory;
     this.genesis = genesis;
     this.channels = channels;
     this.repairs = repairs;
-    this.staging = directory.member().resolve("replacement");
+    this.identity = support.identity;
+    this.setAside = support.setAside;
+    this.staging =
+        (identity.isOnSeparateVolume() ? directory.store() : directory.member())
+            .resolve("replacement");
   }
 
   /**
    * @param earlier what made this process close the store before
    * @throws StoreCorruptException if the store is unusable and there is no other member
    */
-  MvccStore open(MvccOptions options, Optional<StoreDamagedException> earlier) throws IOException {
+  MvccStore open(MvccOptions options, Optional<StoreDamagedException> earlier)
+      throws IOException, StartException {
+    new StoreChecks(config, directory, genesis, identity).run();
     deleteStaging();
+    setAside.makeRoom(0);
     try {
       if (earlier.isPresent() && earlier.get().replacesStore()) {
         throw earlier.get().damage();
       }
-      if (StoreDirectory.lacksManifest(directory.store()) && firstLogIndex() > 1) {
+      if (StoreDirectory.lacksManifest(directory.store()) && firstLogIndex(directory) > 1) {
         throw new StoreCorruptException(directory.store(), "the store's files are missing");
       }
       MvccStore store = VersionedStore.open(directory.store(), options);
@@ -106,16 +125,20 @@ final class StoreOpener {
   }
 
   /** The repair of a damaged WAL closes a gap after the checkpoint if it knows the terms there. */
-  private long firstLogIndex() {
+  static long firstLogIndex(DataDirectory directory) throws IOException {
     long known = LogReader.firstKnownIndex(WalDamage.stateCopy(directory.member()));
     try {
       return Math.max(known, LogReader.summary(directory.log()).firstIndex());
-    } catch (IOException damaged) {
+    } catch (LogCorruptException damaged) {
+      return known;
+    } catch (IOException failure) {
+      FileErrors.requireDamage(failure);
       return known;
     }
   }
 
   private void replace(StoreCorruptException damage, MvccOptions options) throws IOException {
+    directory.guard().check();
     List<String> urls = peerUrls(config, directory, genesis);
     if (urls.isEmpty()
         || ForceGuard.of(config.cluster(), genesis.memberId(), directory).isFirstUse()) {
@@ -123,27 +146,38 @@ final class StoreOpener {
     }
     String file = directory.store().toString();
     PrivateFiles.makeDirectories(directory.store());
+    // The manifest, which may be the only file with the id, is about to be set aside.
+    identity.record(identity.history());
     repairs.found(Part.DATABASE, file, damage.getMessage());
     PeerIdentity self =
         new PeerIdentity(
             genesis.clusterId(),
             genesis.memberId(),
             () -> config.cluster().advertisePeerUrls(),
-            genesis.initialState());
+            genesis.initialState(),
+            identity::history);
     RepairClient client = new RepairClient(self, channels);
-    long indexMin = firstLogIndex() - 1;
+    long indexMin = firstLogIndex(directory) - 1;
     while (true) {
+      directory.guard().check();
       List<String> failures = new ArrayList<>();
       int offersThatNeedOurSpace = 0;
       for (Member member : currentMembers(urls)) {
         String name = "member " + MemberIds.hex(member.id());
         try {
           long bytes = receive(client, member, indexMin, options);
-          StoreDirectory.replace(directory.store(), staging.resolve("store"));
+          StoreDirectory.replace(directory.store(), staging.resolve("store"), directory.guard());
           repairs.repaired(Part.DATABASE, file, "installed the checkpoint of " + name, bytes);
           return;
         } catch (IOException e) {
+          if (e instanceof FileSystemException && !FileErrors.isDiskFull(e)) {
+            // Another member cannot help with this.
+            throw e;
+          }
           if (e instanceof NoSpaceException full
+              && !setAside.makeRoom(
+                  CheckedFiles.usableBytes(directory.store()) + full.missingBytes())
+              && identity.history().isKnown()
               && full.missingBytes() <= StoreDirectory.segmentBytes(directory.store())) {
             offersThatNeedOurSpace++;
           }
@@ -154,7 +188,7 @@ final class StoreOpener {
       }
       if (offersThatNeedOurSpace >= COPIES_ELSEWHERE_MIN) {
         LOG.warn("deleting the damaged database to make room for a peer's", "directory", file);
-        StoreDirectory.deleteSegments(directory.store());
+        StoreDirectory.deleteSegments(directory.store(), directory.guard());
         pause();
         continue;
       }
@@ -177,17 +211,25 @@ final class StoreOpener {
       throws IOException {
     Path store = staging.resolve("store");
     MvccOptions plain =
-        new MvccOptions(options.reserveBytes(), false, options.failPoint(), options.work());
+        new MvccOptions(options.reserveBytes(), false, options.failPoint(), options.work())
+            .guardedBy(directory.guard());
     try (MvccStore replacement = VersionedStore.open(store, plain)) {
       Path prepared = Files.createDirectory(staging.resolve("incoming"));
       long bytes = client.checkpoint(member, indexMin, replacement, prepared, options.work());
       replacement.install(prepared);
+      if (!identity.history().isKnown()) {
+        Optional<String> difference = new StoreSurvey(store).differenceOf(directory.store());
+        if (difference.isPresent()) {
+          throw new IOException("the members hold different histories: " + difference.get());
+        }
+      }
       return bytes;
     }
   }
 
   private void deleteStaging() throws IOException {
-    if (Files.exists(staging)) {
+    if (CheckedFiles.exists(staging)) {
+      directory.guard().check();
       FileTrees.delete(staging);
     }
   }

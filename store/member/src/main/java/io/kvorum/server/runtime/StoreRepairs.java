@@ -14,12 +14,17 @@ import java.util.concurrent.CompletableFuture;
 final class StoreRepairs implements RepairSupport {
   private record Peers(RepairClient client, Members members) {}
 
+  final StoreIdentity identity;
+  final SetAsideTrimmer setAside;
+
   private final RepairLog log;
   private final CompletableFuture<StoreDamagedException> reopen = new CompletableFuture<>();
   private volatile Peers peers;
   private volatile boolean stopping;
 
-  StoreRepairs(RepairLog log) {
+  StoreRepairs(RepairLog log, StoreIdentity identity, SetAsideTrimmer setAside) {
+    this.identity = identity;
+    this.setAside = setAside;
     this.log = log;
   }
 
@@ -64,6 +69,11 @@ final class StoreRepairs implements RepairSupport {
   @Override
   public void reopen(StoreCorruptException damage, boolean replace) {
     reopen.complete(new StoreDamagedException(damage, replace));
+  }
+
+  @Override
+  public void makeRoom(long bytes) {
+    setAside.makeRoom(bytes);
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.kvorum.mvcc.segment;
 
+import io.kvorum.files.CheckedFiles;
+import io.kvorum.files.FileErrors;
 import io.kvorum.mvcc.RepairSupport;
 import io.kvorum.mvcc.RepairSupport.Part;
 import io.kvorum.mvcc.StoreCorruptException;
@@ -7,12 +9,11 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.zip.CRC32C;
@@ -32,11 +33,13 @@ final class FileCopies {
   private static final int BLOCK_BYTES = 64 << 10;
 
   private final Path directory;
+  private final GuardedDirectory guarded;
   private final SpaceWatch space;
   private final Optional<RepairSupport> support;
 
-  FileCopies(Path directory, SpaceWatch space, Optional<RepairSupport> support) {
-    this.directory = directory;
+  FileCopies(GuardedDirectory guarded, SpaceWatch space, Optional<RepairSupport> support) {
+    this.guarded = guarded;
+    this.directory = guarded.path();
     this.space = space;
     this.support = support;
   }
@@ -73,6 +76,7 @@ final class FileCopies {
     ManifestFile copy = support.isEmpty() ? null : ManifestFile.read(copyOf(manifest));
     if (copy != null) {
       support.get().found(Part.MANIFEST, manifest, damage == null ? "missing" : damage.what());
+      guarded.moveAside(List.of(manifest));
       replace(manifest, copy.encode());
       ManifestFile.syncDirectory(directory);
       support.get().repaired(Part.MANIFEST, manifest, FROM_COPY, 0);
@@ -100,21 +104,26 @@ final class FileCopies {
     if (support.isEmpty()) {
       return;
     }
+    guarded.check();
     byte[] bytes = durable.encode();
     Path manifest = directory.resolve(FileNames.MANIFEST);
-    if (!holds(manifest, bytes)) {
-      support.get().found(Part.MANIFEST, manifest, "it differs from what was written");
-      replace(manifest, bytes);
-      support.get().repaired(Part.MANIFEST, manifest, "wrote the file again", 0);
-    }
+    // The copy comes first, so that one intact file exists while the other is set aside.
     Path copy = copyOf(manifest);
+    boolean intact = holds(manifest, bytes);
     if (!holds(copy, bytes)) {
       // After an upgrade the copy is missing, and after a crash it can be one checkpoint ahead.
       boolean damaged = isDamagedManifest(copy);
+      guarded.moveAside(List.of(copy));
       copyManifest(durable);
       if (damaged) {
         support.get().repaired(Part.MANIFEST, copy, FROM_ORIGINAL, 0);
       }
+    }
+    if (!intact) {
+      support.get().found(Part.MANIFEST, manifest, "it differs from what was written");
+      guarded.moveAside(List.of(manifest));
+      replace(manifest, bytes);
+      support.get().repaired(Part.MANIFEST, manifest, "wrote the file again", 0);
     }
     ManifestFile.syncDirectory(directory);
   }
@@ -128,10 +137,11 @@ final class FileCopies {
     }
   }
 
-  private static boolean holds(Path file, byte[] bytes) {
+  private static boolean holds(Path file, byte[] bytes) throws IOException {
     try {
       return Files.size(file) == bytes.length && Arrays.equals(Files.readAllBytes(file), bytes);
     } catch (IOException unreadable) {
+      FileErrors.requireDamage(unreadable);
       return false;
     }
   }
@@ -139,17 +149,19 @@ final class FileCopies {
   private void replace(Path file, byte[] bytes) throws IOException {
     Path temporary = directory.resolve(FileNames.MANIFEST + FileNames.TEMPORARY);
     write(temporary, ByteBuffer.wrap(bytes));
+    guarded.check();
     Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
   }
 
-  private static void write(Path file, ByteBuffer bytes) throws IOException {
+  private void write(Path file, ByteBuffer bytes) throws IOException {
+    guarded.check();
     try (FileChannel channel = PrivateFiles.write(file)) {
       while (bytes.hasRemaining()) {
         channel.write(bytes);
       }
       channel.force(true);
     } catch (IOException e) {
-      SegmentFiles.delete(file);
+      guarded.delete(file);
       throw NoSpaceException.from(e);
     }
   }
@@ -165,11 +177,12 @@ final class FileCopies {
     Path copy = copyOf(directory.resolve(info.sideName()));
     try {
       if (!space.has(space.reserveBytes() + info.sideBytes())) {
-        try (DirectoryStream<Path> all =
-            Files.newDirectoryStream(directory, "*" + FileNames.SIDE + SUFFIX)) {
-          all.forEach(SegmentFiles::delete);
-        }
-      } else if (copy.toFile().length() != info.sideBytes()) {
+        CheckedFiles.list(directory).stream()
+            .filter(file -> file.toString().endsWith(FileNames.SIDE + SUFFIX))
+            .forEach(guarded::delete);
+      } else if (CheckedFiles.attributes(copy)
+          .filter(file -> file.size() == info.sideBytes())
+          .isEmpty()) {
         write(copy, bytes.asByteBuffer());
       }
     } catch (IOException e) {
@@ -180,9 +193,9 @@ final class FileCopies {
   /** Verifies the copy of a verified side file, and writes it again if it is damaged. */
   void checkSideFileCopy(SegmentInfo info, MemorySegment bytes) throws IOException {
     Path copy = copyOf(directory.resolve(info.sideName()));
-    boolean damaged = support.isPresent() && Files.exists(copy) && !isIntact(copy, info);
+    boolean damaged = support.isPresent() && CheckedFiles.exists(copy) && !isIntact(copy, info);
     if (damaged) {
-      SegmentFiles.delete(copy);
+      guarded.moveAside(List.of(copy));
     }
     copySideFile(info, bytes);
     if (damaged) {
@@ -197,10 +210,12 @@ final class FileCopies {
    */
   void restoreSideFile(SegmentInfo info, StoreCorruptException damage) throws IOException {
     Path side = directory.resolve(info.sideName());
+    guarded.check();
     if (support.isEmpty() || !isIntact(copyOf(side), info)) {
       throw damage;
     }
     support.get().found(Part.SIDE_FILE, side, damage.what());
+    guarded.copyAside(side);
     try (FileChannel from = FileChannel.open(copyOf(side));
         FileChannel to = PrivateFiles.overwrite(side)) {
       // Writes of whole pages need not read the damaged ones.
@@ -216,7 +231,7 @@ final class FileCopies {
     support.get().repaired(Part.SIDE_FILE, side, FROM_COPY, 0);
   }
 
-  private static boolean isIntact(Path side, SegmentInfo info) throws AccessDeniedException {
+  private static boolean isIntact(Path side, SegmentInfo info) throws IOException {
     CRC32C crc = new CRC32C();
     try (FileChannel channel = FileChannel.open(side)) {
       ByteBuffer block = ByteBuffer.allocate(BLOCK_BYTES);
@@ -224,9 +239,8 @@ final class FileCopies {
         crc.update(block.flip());
       }
       return channel.size() == info.sideBytes() && (int) crc.getValue() == info.sideCrc();
-    } catch (AccessDeniedException denied) {
-      throw denied;
     } catch (IOException unreadable) {
+      FileErrors.requireDamage(unreadable);
       return false;
     }
   }

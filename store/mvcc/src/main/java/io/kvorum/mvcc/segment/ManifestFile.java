@@ -1,5 +1,6 @@
 package io.kvorum.mvcc.segment;
 
+import io.kvorum.files.FileErrors;
 import io.kvorum.mvcc.FailPoint;
 import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.StoreCorruptException;
@@ -9,7 +10,6 @@ import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -130,16 +130,15 @@ record ManifestFile(RevisionLog.Manifest facts, List<SegmentInfo> segments) {
     return new ManifestFile(new RevisionLog.Manifest(index, term, revision, compactRevision, machineState), List.copyOf(segments));
   }
 
-  /** Reads a manifest, and returns null if the file does not exist. A read error counts as damage. */
+  /** Reads a manifest, and returns null if the file does not exist. A medium's error counts as damage. */
   static ManifestFile read(Path path) throws IOException {
     byte[] bytes;
     try {
       bytes = bytes(path);
     } catch (NoSuchFileException missing) {
       return null;
-    } catch (AccessDeniedException | TooLargeException notDamage) {
-      throw notDamage;
     } catch (IOException unreadable) {
+      FileErrors.requireDamage(unreadable);
       throw new StoreCorruptException(path, "read error: " + unreadable.getMessage());
     }
     return decode(bytes, path);

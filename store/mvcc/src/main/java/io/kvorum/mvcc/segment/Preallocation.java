@@ -1,5 +1,6 @@
 package io.kvorum.mvcc.segment;
 
+import io.kvorum.files.CheckedFiles;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
@@ -78,7 +79,7 @@ public final class Preallocation {
   }
 
   private static void requireUsable(Path path, long bytes) throws IOException {
-    if (path.toFile().getUsableSpace() < bytes) {
+    if (CheckedFiles.usableBytes(path) < bytes) {
       throw new NoSpaceException("No space left on device for " + path.getFileName());
     }
   }

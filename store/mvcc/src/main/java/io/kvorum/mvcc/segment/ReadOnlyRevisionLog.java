@@ -1,5 +1,6 @@
 package io.kvorum.mvcc.segment;
 
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.mvcc.IncomingSnapshot;
 import io.kvorum.mvcc.Record;
 import io.kvorum.mvcc.RevisionLog;
@@ -11,7 +12,6 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -25,7 +25,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * The segments of a stopped member, for the offline commands. It writes no file. Appended records
@@ -105,13 +104,11 @@ public final class ReadOnlyRevisionLog implements RevisionLog {
   }
 
   /** Returns the sealed segments' files, the newest first. */
-  private static List<Path> sealedFiles(Path directory) throws IOException {
-    try (Stream<Path> files = Files.exists(directory) ? Files.list(directory) : Stream.empty()) {
-      return files
-          .filter(file -> number(file) >= 0)
-          .sorted(Comparator.comparingLong(ReadOnlyRevisionLog::number).reversed())
-          .toList();
-    }
+  static List<Path> sealedFiles(Path directory) throws IOException {
+    return CheckedFiles.list(directory).stream()
+        .filter(file -> number(file) >= 0)
+        .sorted(Comparator.comparingLong(ReadOnlyRevisionLog::number).reversed())
+        .toList();
   }
 
   private static long number(Path file) {

@@ -129,7 +129,7 @@ final class ReadOnlySegment {
   }
 
   /** A missing file is an empty one. */
-  private static MemorySegment map(Path file, Arena arena) throws IOException {
+  static MemorySegment map(Path file, Arena arena) throws IOException {
     try (FileChannel channel = FileChannel.open(file)) {
       return channel.map(FileChannel.MapMode.READ_ONLY, 0, channel.size(), arena);
     } catch (NoSuchFileException missing) {
@@ -137,7 +137,7 @@ final class ReadOnlySegment {
     }
   }
 
-  private static boolean isReadable(MemorySegment file, long offset, long length) {
+  static boolean isReadable(MemorySegment file, long offset, long length) {
     return offset >= 0
         && length > 0
         && offset + length <= file.byteSize()

@@ -1,14 +1,16 @@
 package io.kvorum.mvcc.segment;
 
+import io.kvorum.files.CheckedFiles;
+import io.kvorum.files.FileErrors;
 import io.kvorum.mvcc.RevisionLog;
+import io.kvorum.mvcc.StoreCorruptException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * A file which records that one stream of a snapshot has arrived. It is encoded as a manifest,
@@ -25,22 +27,26 @@ record Receipt(String content, long snapshotIndex, Optional<SegmentInfo> segment
 
   /** Returns the intact receipts of a directory. */
   static List<Receipt> readAll(Path directory) throws IOException {
-    try (Stream<Path> files = Files.list(directory)) {
-      return files
-          .filter(file -> file.toString().endsWith(SUFFIX))
-          .flatMap(file -> read(file).stream())
-          .toList();
+    List<Receipt> receipts = new ArrayList<>();
+    for (Path file : CheckedFiles.list(directory)) {
+      if (file.toString().endsWith(SUFFIX)) {
+        read(file).ifPresent(receipts::add);
+      }
     }
+    return receipts;
   }
 
-  private static Optional<Receipt> read(Path file) {
+  private static Optional<Receipt> read(Path file) throws IOException {
     String name = file.getFileName().toString();
     String content = name.substring(0, name.length() - SUFFIX.length());
     try {
       ManifestFile stored = ManifestFile.decode(ManifestFile.bytes(file), file);
       return Optional.of(
           new Receipt(content, stored.facts().index(), stored.segments().stream().findFirst()));
-    } catch (IOException torn) {
+    } catch (StoreCorruptException | NewerFormatException unusable) {
+      return Optional.empty();
+    } catch (IOException failure) {
+      FileErrors.requireDamage(failure);
       return Optional.empty();
     }
   }

@@ -124,6 +124,7 @@ final class ReceivedFiles {
     try {
       StreamRows rows =
           receipt.isWhole() ? StreamRows.of(segment) : receipt.readRows(files.directory());
+      files.guarded().check();
       reduced.write(files.directory(), rows.bytes());
       receipts.put(receipt.content(), reduced);
       segments.remove(receipt.content()).release();
@@ -147,6 +148,7 @@ final class ReceivedFiles {
       receipts.put(content, receipt);
     }
     files.failPoint().reached(FailPoints.RECEIVE_BEFORE_RECEIPT);
+    files.guarded().check();
     receipt.write(files.directory(), receipt.isWhole() ? new byte[0] : complete.rows().bytes());
     files.failPoint().reached(FailPoints.RECEIVE_AFTER_RECEIPT);
   }
@@ -212,7 +214,7 @@ final class ReceivedFiles {
     for (Receipt receipt : new ArrayList<>(receipts.values())) {
       if (unwanted.test(receipt)) {
         receipts.remove(receipt.content());
-        SegmentFiles.delete(files.directory().resolve(receipt.fileName()));
+        files.guarded().delete(files.directory().resolve(receipt.fileName()));
         Optional.ofNullable(segments.remove(receipt.content())).ifPresent(Segment::release);
       }
     }

@@ -1,5 +1,6 @@
 package io.kvorum.mvcc.segment;
 
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.mvcc.KeyValueCodec;
 import io.kvorum.mvcc.RepairSupport;
 import io.kvorum.mvcc.RepairSupport.Fetched;
@@ -8,7 +9,6 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.BitSet;
@@ -55,7 +55,7 @@ final class RecordRepair {
 
   Result run() throws IOException {
     Path path = segment.path();
-    if (segment.sealed() && !Files.exists(path)) {
+    if (segment.sealed() && !CheckedFiles.exists(path)) {
       writeFromMapping(path);
     }
     try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
@@ -149,7 +149,8 @@ final class RecordRepair {
   private void clearUnreadablePages(FileChannel file, long offset, long length) throws IOException {
     int page = MemoryAdvice.PAGE_BYTES;
     for (long at = offset & -page; at < offset + length; at += page) {
-      if (!MemoryAdvice.populate(segment.bytes(), at, 1)) {
+      if (!MemoryAdvice.populate(segment.bytes(), at, 1)
+          && !SegmentChecksums.isReadable(segment.path(), at, 1)) {
         int bytes = (int) Math.min(page, segment.bytes().byteSize() - at);
         writeFully(file, at, ByteBuffer.allocate(bytes));
       }

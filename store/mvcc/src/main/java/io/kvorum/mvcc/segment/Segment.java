@@ -1,7 +1,9 @@
 package io.kvorum.mvcc.segment;
 
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.mvcc.Record;
 import io.kvorum.mvcc.StoreCorruptException;
+import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
@@ -201,7 +203,7 @@ final class Segment {
   }
 
   /** Verifies all of a sealed segment except its records. */
-  void verifyFiles() throws StoreCorruptException {
+  void verifyFiles() throws IOException {
     try {
       checksums.verifySideFileOnDisk();
       SegmentChecksums.verifyLength(path(), info.dataBytes());
@@ -235,8 +237,8 @@ final class Segment {
   }
 
   /** Whether the file with the records is complete and undamaged. The side file must be intact. */
-  boolean isIntact() {
-    return path().toFile().length() == bytes.byteSize() && hasIntactVersionTable() && damagedRecords().isEmpty();
+  boolean isIntact() throws IOException {
+    return CheckedFiles.attributes(path()).filter(file -> file.size() == bytes.byteSize()).isPresent() && hasIntactVersionTable() && damagedRecords().isEmpty();
   }
 
   /** All keys in order, each with the positions of its records. The side file is verified first: a damaged key would make live records look dead. */

@@ -1,8 +1,12 @@
 package io.kvorum.mvcc.segment;
 
+import io.kvorum.files.FileErrors;
 import io.kvorum.mvcc.StoreCorruptException;
+import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
@@ -51,21 +55,47 @@ final class SegmentChecksums {
   }
 
   /** Also checks that the file still exists, which its mapping does not show. */
-  void verifySideFileOnDisk() throws StoreCorruptException {
+  void verifySideFileOnDisk() throws IOException {
     if (side != null) {
       verifyLength(side.path(), side.bytes().byteSize());
       verifySideFile();
     }
   }
 
-  static void verifyLength(Path file, long expected) throws StoreCorruptException {
-    long length = file.toFile().length();
-    if (length != expected) {
+  static void verifyLength(Path file, long expected) throws IOException {
+    long length;
+    try {
+      length = Files.size(file);
+    } catch (IOException failure) {
+      FileErrors.requireDamage(failure);
       throw new StoreCorruptException(
           file,
-          file.toFile().exists()
-              ? "is " + length + " bytes long, the manifest says " + expected
-              : "the manifest names this file and it is missing");
+          FileErrors.isAbsence(failure)
+              ? "the manifest names this file and it is missing"
+              : UNREADABLE);
+    }
+    if (length != expected) {
+      throw new StoreCorruptException(
+          file, "is " + length + " bytes long, the manifest says " + expected);
+    }
+  }
+
+  /**
+   * Returns false only if a read proves that the bytes are lost. Loading a mapping also fails for
+   * lack of memory.
+   */
+  static boolean isReadable(Path file, long offset, long length) throws IOException {
+    ByteBuffer page = ByteBuffer.allocate(MemoryAdvice.PAGE_BYTES);
+    try (FileChannel channel = FileChannel.open(file)) {
+      for (long at = offset; at < offset + length; at += page.position()) {
+        if (channel.read(page.clear(), at) < 0) {
+          return false;
+        }
+      }
+      return true;
+    } catch (IOException failure) {
+      FileErrors.requireDamage(failure);
+      return false;
     }
   }
 

@@ -1,9 +1,9 @@
 package io.kvorum.mvcc.segment;
 
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.mvcc.FailPoint;
 import io.kvorum.mvcc.StoreCorruptException;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.channels.FileChannel;
@@ -28,6 +28,7 @@ final class SegmentFiles {
   private static final System.Logger LOG = System.getLogger(SegmentFiles.class.getName());
 
   private final Path directory;
+  private final GuardedDirectory guarded;
   private final Preallocation allocator = new Preallocation();
   private final FailPoint failPoint;
   private final boolean compareWithChronicle;
@@ -41,10 +42,11 @@ final class SegmentFiles {
    * @param firstNumber above all numbers in use
    * @param janitor unmaps and deletes; readers never wait for it
    */
-  SegmentFiles(Path directory, FailPoint failPoint, boolean compareWithChronicle, long firstNumber, Executor janitor, FileCopies copies, SegmentRepairer repairer) {
+  SegmentFiles(GuardedDirectory guarded, FailPoint failPoint, boolean compareWithChronicle, long firstNumber, Executor janitor, FileCopies copies, SegmentRepairer repairer) {
     this.copies = copies;
     this.repairer = repairer;
-    this.directory = directory;
+    this.guarded = guarded;
+    this.directory = guarded.path();
     this.failPoint = failPoint;
     this.compareWithChronicle = compareWithChronicle;
     this.nextNumber = new AtomicLong(firstNumber);
@@ -53,6 +55,10 @@ final class SegmentFiles {
 
   Path directory() {
     return directory;
+  }
+
+  GuardedDirectory guarded() {
+    return guarded;
   }
 
   FailPoint failPoint() {
@@ -68,8 +74,17 @@ final class SegmentFiles {
     failPoint.reached(FailPoints.MANIFEST_BEFORE_WRITE);
     // The names of the segments must be durable before a manifest lists them.
     ManifestFile.syncDirectory(directory);
-    copies.copyManifest(manifest);
-    manifest.write(directory, failPoint);
+    try {
+      copies.copyManifest(manifest);
+      guarded.check();
+      manifest.write(directory, failPoint);
+    } catch (IOException failure) {
+      if (!(failure instanceof NoSpaceException)) {
+        // The old or the new manifest may be on disk, so the segments of both must stay.
+        keepFiles();
+      }
+      throw failure;
+    }
   }
 
   /** From now on segments that nobody holds are unmapped, but their files stay. */
@@ -79,6 +94,8 @@ final class SegmentFiles {
 
   /** @throws NoSpaceException when the disk is full */
   ActiveSegment create(SegmentSize size) throws IOException {
+    guarded.check();
+    guarded.makeRoom(size.fileBytesEstimate());
     long number = nextNumber.getAndIncrement();
     Path path = directory.resolve("active-" + number + FileNames.DATA);
     try {
@@ -118,6 +135,7 @@ final class SegmentFiles {
     Segment unsealed = active.segment();
     Path data = active.file().path();
     Path side = directory.resolve("active-" + active.number() + FileNames.SIDE + FileNames.TEMPORARY);
+    guarded.check();
     long dataBytes = VersionTable.write(unsealed, data, active.usedBytes());
     SideFileWriter.Written written = new SideFileWriter(active.table(), unsealed.bytes()).write(side, active.size(), active.mapBytes());
     truncateAndForce(data, dataBytes);
@@ -133,6 +151,7 @@ final class SegmentFiles {
             written.crc(),
             identity.bytes(),
             identity.crc());
+    guarded.check();
     Files.move(side, directory.resolve(info.sideName()), StandardCopyOption.ATOMIC_MOVE);
     Files.move(data, directory.resolve(info.dataName()), StandardCopyOption.ATOMIC_MOVE);
     unsealed.checksums().renamed(directory.resolve(info.dataName()));
@@ -196,6 +215,9 @@ final class SegmentFiles {
   private MemorySegment mapSideFile(SegmentInfo info, Arena arena) throws IOException {
     Path side = directory.resolve(info.sideName());
     MemorySegment bytes = map(side, info.sideBytes(), arena);
+    if (!MemoryAdvice.populate(bytes, 0, bytes.byteSize()) && SegmentChecksums.isReadable(side, 0, bytes.byteSize())) {
+      throw new IOException("cannot load " + side + ", although it can be read; give the member more memory");
+    }
     new SegmentChecksums(side, new SegmentChecksums.SideChecksum(side, bytes, info.sideCrc())).verifySideFile();
     return bytes;
   }
@@ -209,6 +231,7 @@ final class SegmentFiles {
       if (!repairer.isEnabled()) {
         throw damage;
       }
+      guarded.copyAside(data);
       PrivateFiles.overwrite(data).close();
       RecordRepair.setLength(data, bytes);
       ManifestFile.syncDirectory(directory);
@@ -254,10 +277,10 @@ final class SegmentFiles {
         () -> {
           segment.unmap();
           if (!keepFiles) {
-            delete(data);
+            guarded.delete(data);
             if (side != null) {
-              delete(side);
-              delete(FileCopies.copyOf(side));
+              guarded.delete(side);
+              guarded.delete(FileCopies.copyOf(side));
             }
           }
           segment.markDeleted();
@@ -269,24 +292,13 @@ final class SegmentFiles {
     }
   }
 
-  static void delete(Path path) {
-    try {
-      Files.deleteIfExists(path);
-    } catch (IOException e) {
-      // Rubbish, and the next start deletes it.
-      LOG.log(System.Logger.Level.WARNING, "cannot delete " + path, e);
-    }
-  }
-
   /** Deletes what no manifest names. */
-  void deleteRubbish(Set<String> named) {
-    try (var files = Files.list(directory)) {
-      files
-          .filter(file -> FileNames.isOurs(file.getFileName().toString()) && !named.contains(file.getFileName().toString()))
-          .filter(file -> !copies.isCopy(file.getFileName().toString(), named))
-          .forEach(SegmentFiles::delete);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+  void deleteRubbish(Set<String> named) throws IOException {
+    for (Path file : CheckedFiles.list(directory)) {
+      String name = file.getFileName().toString();
+      if (FileNames.isOurs(name) && !named.contains(name) && !copies.isCopy(name, named)) {
+        guarded.delete(file);
+      }
     }
   }
 }

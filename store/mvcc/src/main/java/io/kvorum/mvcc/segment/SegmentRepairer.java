@@ -56,6 +56,7 @@ final class SegmentRepairer {
   private final Optional<RepairSupport> support;
   private final SegmentChain chain;
   private final FileCopies copies;
+  private final GuardedDirectory directory;
   private final ScheduledThreadPoolExecutor thread =
       new ScheduledThreadPoolExecutor(
           1, Thread.ofPlatform().name("kvorum-segment-repair").daemon(true).factory());
@@ -72,6 +73,7 @@ final class SegmentRepairer {
     final Path file;
     final StoreCorruptException damage;
     boolean reported;
+    boolean setAside;
     int attempts;
     int written;
     long fetchedBytes;
@@ -88,7 +90,12 @@ final class SegmentRepairer {
   /**
    * @param support without it, damage is only remembered and no file is changed
    */
-  SegmentRepairer(Optional<RepairSupport> support, SegmentChain chain, FileCopies copies) {
+  SegmentRepairer(
+      Optional<RepairSupport> support,
+      SegmentChain chain,
+      FileCopies copies,
+      GuardedDirectory directory) {
+    this.directory = directory;
     this.support = support;
     this.chain = chain;
     this.copies = copies;
@@ -173,6 +180,7 @@ final class SegmentRepairer {
     RepairSupport member = support.orElseThrow();
     repair.attempts++;
     try {
+      directory.check();
       repairSideFile(repair.segment);
       if (!repair.reported && repair.segment.isIntact()) {
         end(repair);
@@ -182,10 +190,18 @@ final class SegmentRepairer {
         repair.reported = true;
         member.found(Part.SEGMENT, repair.file, repair.damage.what());
       }
+      if (!repair.setAside && repair.segment.sealed()) {
+        directory.copyAside(repair.segment.path());
+        repair.setAside = true;
+      }
       repairRecords(repair, member);
     } catch (StoreCorruptException | NoSuchFileException mappingIsLost) {
       // If a side file has no intact copy, opening the store finds that it must be replaced.
-      giveUp(repair, false);
+      if (directory.isInPlace()) {
+        giveUp(repair, false);
+      } else {
+        retry(repair, "cannot repair the file: its directory was moved or cannot be read");
+      }
     } catch (IOException | RuntimeException | InternalError e) {
       repair.reported = true;
       retry(repair, "cannot repair the file: " + e);
@@ -219,6 +235,7 @@ final class SegmentRepairer {
     } else if (result.missing().isEmpty() && !damaged.isEmpty()) {
       retry(repair, "further records keep getting damaged; replace the disk");
     } else if (result.missing().isEmpty()) {
+      directory.check();
       records.restoreVersionTable();
       finish(
           repair,
@@ -312,8 +329,9 @@ final class SegmentRepairer {
 
   /** A file that the store is still writing was deleted. The WAL has its content. */
   void vanished(Path file) {
-    support.ifPresent(
-        member -> member.reopen(new StoreCorruptException(file, "the file is missing"), false));
+    if (support.isPresent() && directory.isInPlace()) {
+      support.get().reopen(new StoreCorruptException(file, "the file is missing"), false);
+    }
   }
 
   /** Waits for the running attempt, and abandons all repairs. */

@@ -93,19 +93,19 @@ public final class SegmentedRevisionLog implements RevisionLog {
 
   private SegmentedRevisionLog(Path directory, MvccOptions options) throws IOException {
     this.volume = VolumeBudget.of(directory);
-    Runnable deleted = () -> options.repairs().ifPresent(member -> member.reopen(new StoreCorruptException(directory, "the directory is missing"), false));
-    this.space = new SpaceWatch(directory, Math.min(options.reserveBytes(), volume.reserveBytes()), System::nanoTime, deleted);
-    this.copies = new FileCopies(directory, space, options.repairs());
+    GuardedDirectory guarded = new GuardedDirectory(directory, options);
+    this.space = new SpaceWatch(directory, Math.min(options.reserveBytes(), volume.reserveBytes()), System::nanoTime, guarded::isInPlace);
+    this.copies = new FileCopies(guarded, space, options.repairs());
     ManifestFile found = readOrCreateManifest(directory, options);
     copies.checkManifest(found);
-    this.repairer = new SegmentRepairer(options.repairs(), chain, copies);
+    this.repairer = new SegmentRepairer(options.repairs(), chain, copies, guarded);
     this.durableThread = thread("kvorum-segment-seal");
     this.fileThread = thread("kvorum-segment-files");
     this.rewriteThread = thread("kvorum-segment-rewrite");
     List<Receipt> receipts = Receipt.readAll(directory);
     Stream<SegmentInfo> known = Stream.concat(found.segments().stream(), receipts.stream().flatMap(receipt -> receipt.segment().stream()));
     long firstNumber = known.mapToLong(SegmentInfo::number).max().orElse(0) + 1;
-    this.files = new SegmentFiles(directory, options.failPoint(), options.verify(), firstNumber, fileThread, copies, repairer);
+    this.files = new SegmentFiles(guarded, options.failPoint(), options.verify(), firstNumber, fileThread, copies, repairer);
     this.received = new ReceivedFiles(files);
     this.work = options.work();
     this.spares = new Spares(files, space, fileThread, System::nanoTime);
@@ -125,6 +125,7 @@ public final class SegmentedRevisionLog implements RevisionLog {
    * @throws IOException also when a newer version wrote the files
    */
   public static SegmentedRevisionLog open(Path directory, MvccOptions options) throws IOException {
+    options.guard().check();
     PrivateFiles.makeDirectory(directory);
     return new SegmentedRevisionLog(directory, options);
   }
@@ -161,6 +162,10 @@ public final class SegmentedRevisionLog implements RevisionLog {
         work.advance(WorkStep.OPEN, info.sideBytes());
       }
       named.addAll(received.recover(receipts, found, work));
+      if (repairer.isEnabled()) {
+        // After a crash the WAL has these records too, but nothing here proves that.
+        files.guarded().moveAside(UnlistedSegments.beyond(files.directory(), found, named));
+      }
       files.deleteRubbish(named);
       opened = true;
       return segments;
@@ -404,6 +409,7 @@ public final class SegmentedRevisionLog implements RevisionLog {
 
   @Override
   public Optional<MvccStore.ScrubPosition> scrub(MvccStore.ScrubPosition from, long bytes) throws IOException {
+    files.guarded().check();
     if (from.equals(MvccStore.ScrubPosition.FIRST)) {
       await(checkpointer.checkManifest(copies));
     }

@@ -1,5 +1,6 @@
 package io.kvorum.mvcc.segment;
 
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.mvcc.StoreCorruptException;
 import io.kvorum.mvcc.WorkListener;
 import io.kvorum.mvcc.WorkStep;
@@ -72,7 +73,7 @@ final class SnapshotInstaller {
   }
 
   private Segment rebuild(Path stream, SegmentInfo info) throws IOException {
-    if (!Files.exists(stream)) {
+    if (!CheckedFiles.exists(stream)) {
       throw new StoreCorruptException(stream, "the received manifest names this file and it is missing");
     }
     try (FileChannel channel = FileChannel.open(stream, StandardOpenOption.READ);

@@ -1,6 +1,7 @@
 package io.kvorum.mvcc.segment;
 
 import io.kvorum.mvcc.IncomingSnapshot;
+import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.SnapshotFiles;
 import io.kvorum.mvcc.WorkListener;
 import io.kvorum.mvcc.WorkStep;
@@ -16,6 +17,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -115,6 +117,11 @@ final class SnapshotReception implements IncomingSnapshot {
     }
   }
 
+  @Override
+  public Optional<RevisionLog.Manifest> checkpoint() {
+    return Optional.ofNullable(manifest).map(ManifestFile::facts);
+  }
+
   private void writeStream(String name, ByteBuffer data) throws IOException {
     SnapshotFiles.Entry entry = wanted.get(next);
     if (decoder == null) {
@@ -151,6 +158,7 @@ final class SnapshotReception implements IncomingSnapshot {
   private void requireSpace(long bytes) throws NoSpaceException {
     long reserve = store.space().reserveBytes();
     long needed = bytes + Math.clamp(bytes, reserve / 8, reserve / 2);
+    files.guarded().makeRoom(needed);
     long free = store.space().measure();
     if (free < needed) {
       throw new NoSpaceException(
@@ -190,6 +198,7 @@ final class SnapshotReception implements IncomingSnapshot {
       List<Segment> chain = chain(local, written);
       received.prepare(chain);
       List<SegmentInfo> infos = chain.stream().map(Segment::info).toList();
+      files.guarded().check();
       try (FileChannel out = PrivateFiles.write(directory.resolve(FileNames.PREPARED_MANIFEST))) {
         Channels.newOutputStream(out).write(new ManifestFile(manifest.facts(), infos).encode());
       }

@@ -1,7 +1,7 @@
 package io.kvorum.mvcc.segment;
 
-import java.io.File;
-import java.nio.file.Files;
+import io.kvorum.files.CheckedFiles;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.LongSupplier;
 
@@ -12,19 +12,19 @@ final class SpaceWatch {
   /** At a gigabyte a second, a quarter of the reserve is written between two answers. */
   private static final int RESERVED_BYTES_PER_NANO = 4;
 
-  private final File directory; // a FileStore cannot be had where the root is no mount point, as in a chroot
+  private final Path directory;
   private final long reserveBytes;
   private final long intervalNanos;
   private final LongSupplier nanoTime;
-  private final Runnable deleted;
+  private final Runnable failed;
   private volatile long asked;
   private volatile long usableBytes;
   private volatile boolean allocationFailed;
 
-  /** @param deleted called if the directory alone is gone, which would otherwise pass for a full disk */
-  SpaceWatch(Path directory, long reserveBytes, LongSupplier nanoTime, Runnable deleted) {
-    this.deleted = deleted;
-    this.directory = directory.toFile();
+  /** @param failed called if the system gives no answer, in which case the last one stays */
+  SpaceWatch(Path directory, long reserveBytes, LongSupplier nanoTime, Runnable failed) {
+    this.failed = failed;
+    this.directory = directory;
     this.reserveBytes = reserveBytes;
     this.intervalNanos = reserveBytes == 0 ? INTERVAL_NANOS_MAX : Math.min(INTERVAL_NANOS_MAX, reserveBytes / RESERVED_BYTES_PER_NANO);
     this.nanoTime = nanoTime;
@@ -78,10 +78,11 @@ final class SpaceWatch {
   }
 
   private long ask() {
-    long free = directory.getUsableSpace();
-    if (free == 0 && Files.notExists(directory.toPath()) && directory.getAbsoluteFile().getParentFile().isDirectory()) {
-      deleted.run();
+    try {
+      return CheckedFiles.usableBytes(directory);
+    } catch (IOException unknown) {
+      failed.run();
+      return usableBytes;
     }
-    return free;
   }
 }

@@ -3,6 +3,7 @@ package io.kvorum.mvcc.segment;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.mvcc.FailPoint;
+import io.kvorum.mvcc.MvccOptions;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.io.TempDir;
@@ -13,18 +14,19 @@ class SparesTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aFileForALargerStoreIsGivenBackWhenSpaceIsLow(boolean low, @TempDir Path directory) {
+    GuardedDirectory guarded = new GuardedDirectory(directory, MvccOptions.DEFAULT);
     FileCopies copies =
         new FileCopies(
-            directory, new SpaceWatch(directory, 0, System::nanoTime, () -> {}), Optional.empty());
+            guarded, new SpaceWatch(directory, 0, System::nanoTime, () -> {}), Optional.empty());
     SegmentFiles files =
         new SegmentFiles(
-            directory,
+            guarded,
             FailPoint.NONE,
             false,
             1,
             Runnable::run,
             copies,
-            new SegmentRepairer(Optional.empty(), new SegmentChain(), copies));
+            new SegmentRepairer(Optional.empty(), new SegmentChain(), copies, guarded));
     SpaceWatch space = new SpaceWatch(directory, low ? Long.MAX_VALUE : 0, () -> 0, () -> {});
     try (Spares spares = new Spares(files, space, Runnable::run, () -> 0)) {
       spares.prepare(

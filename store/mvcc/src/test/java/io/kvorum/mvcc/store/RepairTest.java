@@ -4,6 +4,9 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.files.FaultyFileSystem;
+import io.kvorum.files.SetAside;
+import io.kvorum.files.WriteGuard;
 import io.kvorum.mvcc.FailPoint;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
@@ -21,6 +24,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -32,7 +36,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.logging.Logger;
@@ -96,6 +102,9 @@ class RepairTest {
     public void reopen(StoreCorruptException damage, boolean whole) {
       replace.complete(whole);
     }
+
+    @Override
+    public void makeRoom(long bytes) {}
 
     @Override
     public boolean isStopping() {
@@ -526,7 +535,8 @@ class RepairTest {
     put("account", "BALANCE=1000");
     Files.move(directory, temp.resolve("moved"));
     // No allocated file is large enough for this record.
-    assertThatThrownBy(() -> put("large", "x".repeat(1 << 20))).hasMessageContaining("active-");
+    assertThatThrownBy(() -> put("large", "x".repeat(1 << 20)))
+        .hasMessageContaining(directory + ": the directory is missing");
     assertThat(support.replace).isCompletedWithValue(false);
   }
 
@@ -548,6 +558,66 @@ class RepairTest {
     } finally {
       log.setFilter(null);
     }
+  }
+
+  @Test
+  void aRepairSetsTheDamagedFileAsideFirst() throws Exception {
+    sealAccount();
+    flipBalance();
+    scrubAndAwaitRepairs();
+    assertThat(new SetAside(directory, InstantSource.system()).list().getFirst().files().getFirst())
+        .content(ISO_8859_1)
+        .contains("CALANCE=1000");
+  }
+
+  @Test
+  void noFailedCallOfAScrubCountsAsDamage() throws Exception {
+    sealAccount();
+    store.close();
+    var fault = new AtomicReference<>(new FaultyFileSystem.FailOnce(-1, ""));
+    Path faulty =
+        new FaultyFileSystem((call, file) -> fault.get().before(call, file)).wrap(directory);
+    store = VersionedStore.open(faulty, PLAIN.repairingWith(support));
+    int call = 0;
+    do {
+      fault.set(new FaultyFileSystem.FailOnce(call++, FaultyFileSystem.EMFILE));
+      try {
+        store.scrub(ScrubPosition.FIRST, Long.MAX_VALUE);
+      } catch (IOException failure) {
+        assertThat(failure).hasMessageEndingWith(FaultyFileSystem.EMFILE);
+      }
+      assertThat(store.damage()).isEmpty();
+    } while (fault.get().failed().isPresent());
+    fault.set(new FaultyFileSystem.FailOnce(-1, ""));
+    assertThat(call).isGreaterThan(10);
+    assertThat(support.repaired).isEmpty();
+    assertThat(support.replace).isNotDone();
+    checkpoint(store);
+  }
+
+  @Test
+  void nothingIsWrittenIntoADirectoryThatHasReplacedTheStores() throws Exception {
+    sealAccount();
+    store.close();
+    AtomicBoolean replaced = new AtomicBoolean();
+    WriteGuard guard =
+        () -> {
+          if (replaced.get()) {
+            throw new WriteGuard.ReplacedException("it was replaced");
+          }
+        };
+    store = VersionedStore.open(directory, PLAIN.repairingWith(support).guardedBy(guard));
+    put("unsealed", "");
+    // This waits for the files that are being allocated.
+    store.receive(List.of()).close();
+    replaced.set(true);
+    Files.move(directory, temp.resolve("moved"));
+    Files.createDirectory(directory);
+    assertThatThrownBy(() -> store.scrub(ScrubPosition.FIRST, Long.MAX_VALUE))
+        .hasMessageContaining("was replaced");
+    assertThatThrownBy(() -> checkpoint(store)).hasMessageContaining("was replaced");
+    assertThat(directory).isEmptyDirectory();
+    assertThat(support.replace).isNotDone();
   }
 
   @Test

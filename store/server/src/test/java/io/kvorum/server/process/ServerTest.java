@@ -47,6 +47,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -338,6 +339,9 @@ class ServerTest {
     stop(server);
     assertThat(report(temp.resolve("m0"), false).lines()).hasSizeGreaterThanOrEqualTo(2);
     assertThat(report(temp.resolve("m0"), true)).contains("\"revision\":3,").contains("\"member_id\":\"" + Long.toHexString(server.memberId()) + "\"");
+    Files.writeString(Files.createDirectories(temp.resolve("m0/member/log/set-aside/20300101T000000Z")).resolve("file"), "kept");
+    assertThat(report(temp.resolve("m0"), true))
+        .contains("store/set-aside\",\"files\":0", "log/set-aside\",\"files\":1,\"bytes\":4,\"next_expiry\":\"2030-01-08T00:00:00Z\"");
     assertThatThrownBy(() -> report(temp, true)).isInstanceOf(DataDirectory.RefusedException.class).hasMessageContaining("is not a member's data directory");
   }
 

@@ -1,9 +1,13 @@
 package io.kvorum.server.offline;
 
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import io.kvorum.files.SetAside;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.WorkListener;
 import io.kvorum.mvcc.segment.ReadOnlyRevisionLog;
+import io.kvorum.mvcc.segment.StoreSurvey;
 import io.kvorum.mvcc.store.VersionedStore;
 import io.kvorum.protocol.internal.MachineState;
 import io.kvorum.raft.log.ReadOnlyLog;
@@ -12,7 +16,9 @@ import io.kvorum.server.runtime.DataDirectory;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 
 /** Reads the data directory of a stopped or killed member. The directory is locked meanwhile. */
 public final class DataReport {
@@ -43,23 +49,42 @@ public final class DataReport {
   public int inspect(WorkListener work) throws IOException, DataDirectory.RefusedException {
     try (DataDirectory directory = OfflineLog.lock(dataDirectory, walDirectory)) {
       OfflineLog log = OfflineLog.intact(directory);
+      Optional<String> mixed = new StoreSurvey(directory.store()).replacedSegment();
+      if (mixed.isPresent()) {
+        throw new DataDirectory.RefusedException(mixed.get() + "; put back the files of one member and one time");
+      }
       StoreCheck store = verifyStore(directory, work);
       ReadOnlyLog wal = log.wal();
       RevisionLog.Manifest checkpoint = log.checkpoint();
       MachineState machine = MachineState.parseFrom(checkpoint.machineState());
       out.printf(
           "{\"cluster_id\":\"%s\",\"member_id\":\"%s\",\"term\":%d,\"commit\":%d,\"first_index\":%d,\"last_index\":%d,\"last_term\":%d,"
-              + "\"checkpoint\":{\"index\":%d,\"term\":%d,\"revision\":%d,\"members\":%d},\"revision\":%d,\"compact_revision\":%d,\"size_bytes\":%d}%n",
+              + "\"checkpoint\":{\"index\":%d,\"term\":%d,\"revision\":%d,\"members\":%d},\"revision\":%d,\"compact_revision\":%d,\"size_bytes\":%d,\"set_aside\":%s}%n",
           MemberIds.hex(log.genesis().clusterId()), MemberIds.hex(log.genesis().memberId()), log.summary().term(), log.committed(),
           wal.firstIndex(), wal.lastIndex(), wal.lastIndex() < wal.firstIndex() ? checkpoint.term() : wal.term(wal.lastIndex()),
           checkpoint.index(), checkpoint.term(), checkpoint.revision(), machine.getMembersCount(),
-          checkpoint.revision(), checkpoint.compactRevision(), store.sizeBytes());
+          checkpoint.revision(), checkpoint.compactRevision(), store.sizeBytes(), setAside(directory));
       out.flush();
       if (!store.damage().isEmpty()) {
         throw new DamagedDataException(store.damage().getFirst());
       }
     }
     return 0;
+  }
+
+  /** Describes the two directories in which repairs keep what they have replaced. */
+  private static JsonArray setAside(DataDirectory directory) throws IOException {
+    JsonArray places = new JsonArray();
+    for (Path parent : List.of(directory.store(), directory.log())) {
+      List<SetAside.Batch> batches = new SetAside(parent, InstantSource.system()).list().stream().filter(batch -> !batch.files().isEmpty()).toList();
+      JsonObject place = new JsonObject();
+      place.addProperty("directory", parent.resolve(SetAside.NAME).toString());
+      place.addProperty("files", batches.stream().mapToInt(batch -> batch.files().size()).sum());
+      place.addProperty("bytes", batches.stream().mapToLong(SetAside.Batch::bytes).sum());
+      batches.stream().findFirst().ifPresent(oldest -> place.addProperty("next_expiry", oldest.expires().toString()));
+      places.add(place);
+    }
+    return places;
   }
 
   /** The size of the store, and the damage that has cost current data. */
