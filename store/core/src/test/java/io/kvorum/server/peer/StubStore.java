@@ -71,7 +71,7 @@ final class StubStore {
 
     @Override
     public Optional<RevisionLog.Manifest> checkpoint() {
-      return Optional.ofNullable(arrived.get("manifest-state")).map(state -> new RevisionLog.Manifest(index, 5, 100, -1, state.array()));
+      return Optional.ofNullable(arrived.get("manifest-state")).filter(state -> !state.hasRemaining()).map(state -> new RevisionLog.Manifest(index, 5, 100, -1, state.array()));
     }
 
     @Override
