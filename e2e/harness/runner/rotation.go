@@ -10,7 +10,7 @@ import (
 // fixedPart lists the steps that every run of CI has. Every other step of a lane is in the rotation, which a test checks.
 func fixedPart() []string {
 	return []string{"mvnw-test", "lint-java", "lint-scripts", "lint-prose", "harness", "chart", "real-node",
-		"histories", "differential-3", "startup", "clientv3", "etcdctl", "upgrade-from-" + lastRelease}
+		"histories", "histories-mistakes", "differential-3", "startup", "clientv3", "etcdctl", "upgrade-from-" + lastRelease}
 }
 
 // Regular expressions for the files of the product's parts.

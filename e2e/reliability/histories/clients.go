@@ -26,7 +26,8 @@ type client struct {
 	id    int
 	rng   *rand.Rand
 	made  int
-	stale bool // reads locally, and does not write that down
+	pause time.Duration // the longest one between two calls
+	stale bool          // reads locally, and does not write that down
 	known map[string]history.Pair
 }
 
@@ -53,7 +54,7 @@ func (c *client) run(ctx context.Context) {
 			c.learn(&one)
 		}
 		c.w.note(func(h *history.History) { h.Calls = append(h.Calls, one) })
-		time.Sleep(time.Duration(c.rng.Int63n(int64(thinking))))
+		time.Sleep(time.Duration(c.rng.Int63n(int64(c.pause))))
 	}
 }
 

@@ -17,6 +17,9 @@ const (
 	manifestPart part = "manifest"
 	walPart      part = "WAL"
 	smallPart    part = "small file"
+
+	// A start discards the files with this prefix.
+	activeSegment = "active-"
 )
 
 // dataFile is a file of a member that can be damaged.
@@ -39,16 +42,19 @@ func (f dataFile) original() string {
 	return string(f.part) + " " + stem
 }
 
-// dataFiles lists the files by their part. It leaves out those that a start discards, and those that a running member deletes meanwhile.
-func dataFiles(dir string) map[part][]dataFile {
+// dataFiles lists the files by their part. It leaves out those that are set aside, those that a start discards, and those that a running member deletes meanwhile.
+func dataFiles(dirs directories) map[part][]dataFile {
 	found := map[part][]dataFile{}
-	_ = filepath.WalkDir(filepath.Join(dir, "member"), func(path string, entry fs.DirEntry, err error) error {
+	visit := func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.Name() == "set-aside" {
+			return fs.SkipDir
+		}
 		if err != nil || !entry.Type().IsRegular() {
 			return nil
 		}
 		name := entry.Name()
 		info, err := entry.Info()
-		if err != nil || info.Size() == 0 || strings.HasPrefix(name, "active-") || strings.HasPrefix(name, "spare-") ||
+		if err != nil || info.Size() == 0 || strings.HasPrefix(name, activeSegment) || strings.HasPrefix(name, "spare-") ||
 			strings.HasSuffix(name, ".tmp") && !strings.HasSuffix(name, ".copy.tmp") {
 			return nil
 		}
@@ -69,7 +75,10 @@ func dataFiles(dir string) map[part][]dataFile {
 			found[f.part] = append(found[f.part], f)
 		}
 		return nil
-	})
+	}
+	for _, dir := range dirs.paths(both) {
+		_ = filepath.WalkDir(dir, visit)
+	}
 	return found
 }
 

@@ -3,9 +3,12 @@ package main
 import (
 	"fmt"
 	"io/fs"
+	"maps"
 	"math/rand"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 	"unsafe"
@@ -15,7 +18,7 @@ const (
 	// The capacity of a member's disk. The backing file is sparse.
 	diskBytes = 2 << 30
 	sector    = 512
-	// WAL files that were last written longer ago are assumed to be on the disk completely.
+	// Files that were last written longer ago are assumed to be on the disk completely.
 	recent = time.Minute
 	// The ext4 ioctl that shuts the file system down, and the mode that discards all unwritten data, including the journal.
 	shutDown, atOnce = 0x8004587d, 2
@@ -57,6 +60,9 @@ func (d *disk) unmount() error {
 	}
 }
 
+// sync makes everything on the disk durable.
+func (d *disk) sync() error { return command("", "sync -f "+d.at) }
+
 // fail makes all further writes fail.
 func (d *disk) fail() error {
 	root, err := os.Open(d.at)
@@ -71,12 +77,14 @@ func (d *disk) fail() error {
 	return nil
 }
 
-// lose discards all data that was not fsynced, as a power cut does. Random sectors of the unsynced WAL writes survive, which tears the end of
-// the WAL. No process may have files open. It returns the number of surviving sectors.
-func (d *disk) lose(rng *rand.Rand) (torn int, err error) {
-	written, err := d.logFiles()
-	if err != nil {
-		return 0, err
+// lose discards all data that was not fsynced, as a power cut does. Random sectors of the unsynced writes in these directories survive, which tears the end of
+// the WAL and the files that are overwritten in place. No process may have files open. It returns the number of surviving sectors.
+func (d *disk) lose(rng *rand.Rand, dirs []string) (torn int, err error) {
+	written := map[string]content{}
+	for _, dir := range dirs {
+		if err := readRecentFiles(dir, written); err != nil && !os.IsNotExist(err) {
+			return 0, err
+		}
 	}
 	if err := d.fail(); err != nil {
 		return 0, err
@@ -88,8 +96,8 @@ func (d *disk) lose(rng *rand.Rand) (torn int, err error) {
 		return 0, err
 	}
 	share := []int{0, 10, 50, 90}[rng.Intn(4)]
-	for path, before := range written {
-		n, err := tear(path, before, func() bool { return rng.Intn(100) < share })
+	for _, path := range slices.Sorted(maps.Keys(written)) {
+		n, err := tear(path, written[path], func() bool { return rng.Intn(100) < share })
 		if err != nil {
 			return 0, err
 		}
@@ -104,10 +112,9 @@ type content struct {
 	bytes []byte
 }
 
-func (d *disk) logFiles() (map[string]content, error) {
-	found := map[string]content{}
-	err := filepath.WalkDir(d.at, func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || !entry.Type().IsRegular() || filepath.Base(filepath.Dir(path)) != "log" {
+func readRecentFiles(dir string, found map[string]content) error {
+	return filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || !entry.Type().IsRegular() || strings.HasPrefix(entry.Name(), activeSegment) {
 			return err
 		}
 		info, err := entry.Info()
@@ -118,7 +125,6 @@ func (d *disk) logFiles() (map[string]content, error) {
 		found[path] = content{info.Sys().(*syscall.Stat_t).Ino, bytes}
 		return err
 	})
-	return found, err
 }
 
 // tear writes back some of the sectors that the file has lost. It skips a file whose name or length differs on the disk.

@@ -109,6 +109,11 @@ func (w *world) act(f fault, m *member) error {
 		}
 		_, _ = m.AwaitEnd(2 * f.lasts) // a boundary that it does not meet so often is none of this run's
 		m.Kill()
+		if f.pick%2 == 0 {
+			if err := w.lose(m, f.rng()); err != nil {
+				return err
+			}
+		}
 		return w.start(m)
 	case cut:
 		return w.powerCut(f, m)

@@ -3,6 +3,7 @@
 //
 //	histories -server PROGRAM [-old PROGRAM] [-members N] [-faults N] [-seed N] [-duration TIME] [-clients N] [-kinds NAME,...] [-points NAME,...] [-dir DIR]
 //	histories -server PROGRAM -damage [-kinds NAME,...] ...        only damages files, several at a time, and counts each as a fault
+//	histories -server PROGRAM -mistakes [-kinds NAME,...] ...        only makes administrators' mistakes with directories, and undoes them
 //	histories -server PROGRAM -stale ...        must find violations: serializable reads are recorded as linearizable
 //	histories -check FILE        checks again the history that a run has left
 //
@@ -42,8 +43,8 @@ type settings struct {
 	duration                         time.Duration
 	kinds                            []kind
 	points                           []string
-	stale, damageOnly                bool
-	damageKinds                      []string
+	stale, damageOnly, mistakes      bool
+	wantedKinds                      []string
 }
 
 func main() {
@@ -59,6 +60,7 @@ func main() {
 	flag.DurationVar(&s.duration, "duration", 0, "after which no other cluster begins, whatever faults are left (default: no limit)")
 	flag.BoolVar(&s.stale, "stale", false, "read locally what is written down as linearizable, to see that the checks notice")
 	flag.BoolVar(&s.damageOnly, "damage", false, "inject only damage to files, and count each damaged file as a fault")
+	flag.BoolVar(&s.mistakes, "mistakes", false, "make only administrators' mistakes with directories, and count one fault for each member that they hit")
 	kinds := flag.String("kinds", "", "comma-separated kinds of faults, as a run tells them (default: all)")
 	points := flag.String("points", defaultPoints, "comma-separated names of fail points")
 	check := flag.String("check", "", "file of a history to check, instead of a run")
@@ -72,14 +74,14 @@ func main() {
 		os.Exit(judge(h))
 	}
 	wanted := strings.FieldsFunc(*kinds, func(r rune) bool { return r == ',' })
-	if s.damageOnly {
-		s.damageKinds, wanted = wanted, []string{string(damaged)}
+	if s.damageOnly || s.mistakes {
+		s.wantedKinds, wanted = wanted, []string{string(damaged)}
 	}
 	s.kinds = possible(s.members, wanted)
 	if s.old != "" { // An older release can neither repair itself nor help its peers.
 		s.kinds = slices.DeleteFunc(s.kinds, func(k kind) bool { return k == damaged })
 	}
-	if s.server == "" || s.members < 1 || s.clients < 1 || s.faults < 0 || s.window < 1 || len(s.kinds) == 0 {
+	if s.server == "" || s.members < 1 || s.clients < 1 || s.faults < 0 || s.window < 1 || len(s.kinds) == 0 || s.damageOnly && s.mistakes {
 		flag.Usage()
 		os.Exit(2)
 	}
@@ -149,7 +151,7 @@ func run(s settings) int {
 	w.cluster.StopAll()
 	if status != 0 {
 		for _, m := range w.all() { // the disks end with this process
-			if err := command("", "cp -a --sparse=always "+m.Dir+" "+filepath.Join(s.dir, m.Name)); err != nil {
+			if err := m.dirs.copyTo(directories{filepath.Join(s.dir, m.Name), w.separateWAL}); err != nil {
 				fmt.Println(err)
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	_ "embed"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"math"
 	"os"
@@ -37,6 +38,7 @@ var quickly = backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.5, 
 type member struct {
 	*local.Member
 	disk    *disk
+	dirs    directories
 	conn    *grpc.ClientConn
 	archive *archive
 	busy    bool // a fault has it
@@ -45,17 +47,26 @@ type member struct {
 	life atomic.Int32
 }
 
-func newMember(dir, name, address string) (*member, error) {
+func newMember(dir, name, address string, separateWAL bool) (*member, error) {
 	d, err := newDisk(filepath.Join(dir, disksFolder), name)
 	if err != nil {
 		return nil, err
 	}
-	m := &member{disk: d, Member: &local.Member{Name: name, Client: fmt.Sprintf("http://%s:%d", address, clientPort), Peer: fmt.Sprintf("https://%s:%d", address, peerPort),
-		Dir: filepath.Join(d.at, "data"), LogTo: filepath.Join(dir, name+".log")}}
+	dirs := directories{d.at, separateWAL}
+	m := &member{disk: d, dirs: dirs, Member: &local.Member{Name: name, Client: fmt.Sprintf("http://%s:%d", address, clientPort), Peer: fmt.Sprintf("https://%s:%d", address, peerPort),
+		Dir: dirs.data(), LogTo: filepath.Join(dir, name+".log")}}
 	if m.conn, err = connect(m.Client); err != nil {
 		return nil, err
 	}
-	return m, m.writeTrouble(trouble{})
+	return m, errors.Join(m.writeTrouble(trouble{}), m.boot())
+}
+
+func (m *member) bootIDFile() string { return m.LogTo + ".boot-id" }
+
+// boot gives the member's machine a new boot id.
+func (m *member) boot() error {
+	id, err := os.ReadFile("/proc/sys/kernel/random/uuid")
+	return errors.Join(err, os.WriteFile(m.bootIDFile(), id, 0o644))
 }
 
 func connect(url string) (*grpc.ClientConn, error) {
@@ -146,12 +157,19 @@ func (m *member) suffers(t trouble, lasts time.Duration) error {
 
 // start runs a member with the older or the current program.
 func (w *world) start(m *member, env ...string) error {
+	return w.startWith(m, m.Member, nil, env...)
+}
+
+// startWith runs a process on a member's machine. The flags override the usual ones.
+func (w *world) startWith(m *member, process *local.Member, flags []string, env ...string) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if err := w.choose(m); err != nil {
 		return err
 	}
-	return w.cluster.Start(m.Member, append(env, shortLived, "LD_PRELOAD="+w.preload, "KVORUM_TROUBLE="+m.troubleFile())...)
+	cluster := *w.cluster
+	cluster.Extra = slices.Concat(cluster.Extra, m.dirs.flags(), flags)
+	return cluster.Start(process, append(env, shortLived, "LD_PRELOAD="+w.preload, "KVORUM_TROUBLE="+m.troubleFile(), "KVORUM_BOOT_ID="+m.bootIDFile())...)
 }
 
 // choose alternates between the two programs at each start. One member keeps the older program, so that the cluster never enables a format

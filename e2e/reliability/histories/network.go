@@ -99,13 +99,13 @@ func (n *network) join(name string) (string, error) {
 const script = `#!/bin/sh
 # member --name NAME ...
 own='%s/'"$2"
-exec nsenter --net="/proc/$(cat "$own.net")/ns/net" "$(cat "$own.program")" "$@" --peer-client-cert-auth \
+exec nsenter --net="/proc/$(cat "$own.net")/ns/net" %s "$(cat "$own.program")" "$@" --peer-client-cert-auth \
 	--peer-cert-file="$own.tls/own.crt" --peer-key-file="$own.tls/own.key" --peer-trusted-ca-file="$own.tls/authorities.crt"
 `
 
-func (n *network) program() (string, error) {
+func (n *network) program(prefix string) (string, error) {
 	at := filepath.Join(n.dir, "member")
-	return at, os.WriteFile(at, fmt.Appendf(nil, script, n.dir), 0o755)
+	return at, os.WriteFile(at, fmt.Appendf(nil, script, n.dir, prefix), 0o755)
 }
 
 // runs sets the program that a member uses from its next start on.

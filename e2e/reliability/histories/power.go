@@ -54,14 +54,14 @@ func (w *world) powerCutOfAll(f fault) error {
 	return errors.Join(errs...)
 }
 
-// lose discards the data that a dead member had not fsynced.
+// lose discards the data that a dead member had not fsynced, and boots its machine again.
 func (w *world) lose(m *member, rng *rand.Rand) error {
-	torn, err := m.disk.lose(rng)
+	torn, err := m.disk.lose(rng, m.dirs.paths(both))
 	if torn > 0 {
-		w.count("torn logs")
+		w.count("power cuts that tore files")
 	}
 	m.life.Add(1)
-	return err
+	return errors.Join(err, m.boot())
 }
 
 // breakDisk makes every write fail. The member must exit by itself, because the disk's content is unknown. The disk is then left as after a

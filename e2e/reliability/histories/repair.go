@@ -40,13 +40,14 @@ type victim struct {
 	*member
 	running bool // when it was damaged
 	damages []damage
+	logged  int // the length of its log before that
 }
 
 func (v victim) has(wanted func(damage) bool) bool { return slices.ContainsFunc(v.damages, wanted) }
 
 // lostEntries reports whether the member may not know all the entries that it has acknowledged or applied.
 func (v victim) lostEntries() bool {
-	return v.has(func(d damage) bool { return strings.Contains(d.file.path, "/member/log/") })
+	return v.has(func(d damage) bool { return strings.HasPrefix(d.file.path, v.dirs.wal()) })
 }
 
 // mayCrash reports whether the process has mapped a file that was truncated, so that an access raises SIGBUS.
@@ -54,6 +55,13 @@ func (v victim) mayCrash() bool {
 	return v.running && v.has(func(d damage) bool {
 		return d.kind == truncated && (d.file.part == segmentPart || d.file.part == sidePart)
 	})
+}
+
+// awaitNotice waits until the member logs damage. It may never do so, because a start does not read every byte.
+func (v victim) awaitNotice() {
+	for deadline := time.Now().Add(callLimit); time.Now().Before(deadline) && !strings.Contains(v.Log()[v.logged:], "damaged"); {
+		time.Sleep(pollPause / 5)
+	}
 }
 
 // damageFiles runs one round of each scenario, or of the first one if the cluster is too small for the others. It stops early after the given number of faults.
@@ -76,7 +84,7 @@ func (w *world) damageFiles(rng *rand.Rand, most int) (int, error) {
 //
 //  1. Ballast is written, and every member applies it.
 //  2. Each victim is killed, stopped or left running. Its files are damaged, and a stopped one is started.
-//  3. Sometimes a victim is killed, or a member is cut off, during the repair.
+//  3. Sometimes a victim is killed or loses power, or a member is cut off, during the repair.
 //  4. The members that run must return the same hash, which reads all their records. There must be no alarm.
 //  5. A running member does not read its other files, so a victim that kept running is restarted, and the previous step is repeated.
 func (w *world) damageRound(rng *rand.Rand, s scenario, most int) (done int, err error) {
@@ -109,7 +117,7 @@ func (w *world) damageRound(rng *rand.Rand, s scenario, most int) (done int, err
 	if err != nil {
 		return done, err
 	}
-	if s != otherDown && rng.Intn(3) == 0 {
+	if s != otherDown && rng.Intn(2) == 0 {
 		if err := w.disturbRepair(rng, victims[0], members, &outage); err != nil {
 			return done, err
 		}
@@ -166,7 +174,7 @@ func (w *world) prepareDamage(rng *rand.Rand) (*copies, error) {
 func (w *world) damageAll(rng *rand.Rand, intact *copies, chosen []*member, most int) ([]victim, error) {
 	victims := make([]victim, len(chosen))
 	for i, m := range chosen {
-		victims[i].member = m
+		victims[i].member, victims[i].logged = m, len(m.Log())
 		switch rng.Intn(3) {
 		case 0:
 			victims[i].running = true
@@ -190,6 +198,10 @@ func (w *world) damageAll(rng *rand.Rand, intact *copies, chosen []*member, most
 		}
 		if v.lostEntries() {
 			v.life.Add(1)
+		}
+		// Otherwise a power cut during the repair could make damage to the last records look like a torn write.
+		if err := v.disk.sync(); err != nil {
+			return victims, err
 		}
 		var env []string
 		if i := slices.IndexFunc(v.damages, func(d damage) bool { return d.kind == unreadable }); i >= 0 {
@@ -215,8 +227,8 @@ func (w *world) damageOne(rng *rand.Rand, intact *copies, v *victim, count int) 
 	if !v.running { // The bad block is set at the start, as if the page cache had hidden it until then.
 		kinds = append(kinds, unreadable, unreadable)
 	}
-	kinds = slices.DeleteFunc(kinds, func(k kind) bool { return len(w.damageKinds) > 0 && !slices.Contains(w.damageKinds, string(k)) })
-	files := dataFiles(v.Dir)
+	kinds = slices.DeleteFunc(kinds, func(k kind) bool { return len(w.wantedKinds) > 0 && !slices.Contains(w.wantedKinds, string(k)) })
+	files := dataFiles(v.dirs)
 	for len(v.damages) < count && len(kinds) > 0 {
 		d, found := intact.draw(rng, v.Name, files, parts, kinds)
 		if !found {
@@ -240,17 +252,31 @@ func (w *world) damageOne(rng *rand.Rand, intact *copies, v *victim, count int) 
 	return nil
 }
 
-// disturbRepair kills the victim or cuts a member off, at a random time during the victim's start or repair.
+// disturbRepair kills the victim, cuts its power or cuts a member off, at a random time during the victim's start or repair.
 func (w *world) disturbRepair(rng *rand.Rand, v victim, members []*member, outage *history.Outage) error {
 	f := fault{kind: split, lasts: time.Duration(rng.Int63n(int64(longest)))}
 	target := members[rng.Intn(len(members))]
-	if !v.running && !v.has(func(d damage) bool { return d.kind == unreadable }) && rng.Intn(2) == 0 {
-		f.kind, target = kill, v.member
+	if !v.running && !v.has(func(d damage) bool { return d.kind == unreadable }) && rng.Intn(4) > 0 {
+		f, target = fault{kind: []kind{kill, cut, cut}[rng.Intn(3)], pick: rng.Int()}, v.member
 	}
 	if target != v.member {
 		outage.Member = ""
 	}
-	time.Sleep(time.Duration(rng.Int63n(int64(longest))))
+	delay := time.Duration(rng.Int63n(int64(longest)))
+	if f.kind == cut {
+		// Slow fsyncs make it likely that the repair has unsynced writes.
+		if err := v.writeTrouble(trouble{SyncMicros: pollPause.Microseconds()}); err != nil {
+			return err
+		}
+		v.awaitNotice()
+		time.Sleep(delay / 2)
+		v.Kill()
+		if err := v.writeTrouble(trouble{}); err != nil {
+			return err
+		}
+	} else {
+		time.Sleep(delay)
+	}
 	w.log.Printf("%s of %s during the repair", f.kind, target.Name)
 	w.count(string(f.kind) + " during a repair")
 	return w.act(f, target)

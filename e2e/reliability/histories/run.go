@@ -40,13 +40,17 @@ func (w *world) live(s settings) error {
 			running.Go(func() { do(id, rng) })
 		}
 	}
+	pause, rivals := thinking, holders
+	if s.mistakes { // The many starts need the CPU.
+		pause, rivals = 15*thinking, 0
+	}
 	each(s.clients, func(id int, rng *rand.Rand) {
-		(&client{w: w, id: id, rng: rng, stale: s.stale, known: map[string]history.Pair{}}).run(ctx)
+		(&client{w: w, id: id, rng: rng, pause: pause, stale: s.stale, known: map[string]history.Pair{}}).run(ctx)
 	})
 	each(visitors, func(_ int, rng *rand.Rand) { w.visitor(ctx, rng) })
 	each(tenants, func(id int, rng *rand.Rand) { w.tenant(ctx, id, rng) })
-	each(holders, func(_ int, rng *rand.Rand) { w.locker(ctx, rng) })
-	each(holders, func(_ int, rng *rand.Rand) { w.candidate(ctx, rng) })
+	each(rivals, func(_ int, rng *rand.Rand) { w.locker(ctx, rng) })
+	each(rivals, func(_ int, rng *rand.Rand) { w.candidate(ctx, rng) })
 
 	probing, endProbes := context.WithCancel(context.Background())
 	defer endProbes()
@@ -85,6 +89,9 @@ func (w *world) live(s settings) error {
 
 // sufferAll injects the faults of this cluster.
 func (w *world) sufferAll(s settings) error {
+	if s.mistakes {
+		return w.makeMistakes(s)
+	}
 	if s.damageOnly {
 		rng := rand.New(rand.NewSource(s.seed))
 		for left := s.faults; left > 0; {

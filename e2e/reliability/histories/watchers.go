@@ -140,6 +140,8 @@ func (w *world) visitor(ctx context.Context, rng *rand.Rand) {
 		cancel()
 		if told.Created > 0 {
 			w.note(func(h *history.History) { h.Watches = append(h.Watches, told) })
+		} else {
+			time.Sleep(pollPause)
 		}
 	}
 }

@@ -55,7 +55,8 @@ type world struct {
 	renewing    sync.Mutex
 	log         *log.Logger // of the faults, to be read beside those of the members
 	backups     backups
-	damageKinds []string // empty if all are wanted
+	wantedKinds []string // empty if all are wanted
+	separateWAL bool     // whether the members have --wal-dir
 }
 
 func newWorld(s settings) (*world, error) {
@@ -63,11 +64,18 @@ func newWorld(s settings) (*world, error) {
 	if err != nil {
 		return nil, err
 	}
-	program, err := network.program()
+	prefix := ""
+	if s.mistakes {
+		if prefix, err = withoutFilePrivileges(s.server); err != nil {
+			return nil, err
+		}
+	}
+	program, err := network.program(prefix)
 	if err != nil {
 		return nil, err
 	}
-	w := &world{network: network, done: map[kind]int{}, notes: map[string]int{}, together: together(s.members), recorder: recorder{start: time.Now()}, server: s.server, old: s.old, damageKinds: s.damageKinds}
+	w := &world{network: network, done: map[kind]int{}, notes: map[string]int{}, together: together(s.members), recorder: recorder{start: time.Now()}, server: s.server, old: s.old, wantedKinds: s.wantedKinds}
+	w.separateWAL = s.old == "" && s.seed%2 != 0
 	w.authority = local.NewAuthority("members")
 	if w.preload, err = compiled(s.dir); err != nil {
 		return nil, err
@@ -131,7 +139,7 @@ func (w *world) place() (*member, error) {
 	if err := trust(w.network.certificates(name), w.authority); err != nil {
 		return nil, err
 	}
-	m, err := newMember(w.cluster.Dir, name, address)
+	m, err := newMember(w.cluster.Dir, name, address, w.separateWAL)
 	if err != nil {
 		return nil, err
 	}

@@ -3,8 +3,10 @@
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <stdarg.h>
 #include <stdint.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <time.h>
 #include <unistd.h>
@@ -41,6 +43,23 @@ int clock_gettime(clockid_t clock, struct timespec *at) {
 		at->tv_sec += trouble->clock_seconds;
 	return result;
 }
+
+// Each member has its own boot id, in the file that KVORUM_BOOT_ID names.
+static int open_with_own_boot_id(const char *path, int flags, va_list rest) {
+	mode_t mode = (flags & O_CREAT) || (flags & O_TMPFILE) == O_TMPFILE ? va_arg(rest, mode_t) : 0;
+	const char *own = strcmp(path, "/proc/sys/kernel/random/boot_id") == 0 ? getenv("KVORUM_BOOT_ID") : NULL;
+	return openat(AT_FDCWD, own ? own : path, flags, mode);
+}
+
+int open(const char *path, int flags, ...) {
+	va_list rest;
+	va_start(rest, flags);
+	int file = open_with_own_boot_id(path, flags, rest);
+	va_end(rest);
+	return file;
+}
+
+int open64(const char *path, int flags, ...) __attribute__((alias("open")));
 
 static void wait_for_disk(void) {
 	while (trouble && trouble->sync_hangs)
