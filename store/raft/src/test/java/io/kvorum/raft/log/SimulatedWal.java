@@ -85,6 +85,14 @@ public final class SimulatedWal {
 
   private void openOnce() throws IOException {
     disk.allocating(random.nextBoolean());
+    // A member makes these checks before it opens its log.
+    LogAgreement agreement = new LogAgreement(disk, DIRECTORY, new StateCopy(disk, copyOptions()));
+    long checkpointIndex = volume.checkpointIndex().getAsLong();
+    if (checkpointIndex == 0) {
+      agreement.requireCurrentCopy();
+    } else {
+      agreement.requireCheckpoint(checkpointIndex, Path.of("MANIFEST"));
+    }
     log = SegmentedLog.open(DIRECTORY, options.withDisk(disk), volume, copyOptions());
   }
 
