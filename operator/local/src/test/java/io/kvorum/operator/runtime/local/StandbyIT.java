@@ -19,6 +19,8 @@ import io.kvorum.protocol.etcdserverpb.SnapshotRequest;
 import io.kvorum.protocol.etcdserverpb.SnapshotResponse;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -121,6 +123,23 @@ class StandbyIT {
       untilRootHasItsOwnPassword(primary);
       assertThat(primary.status().standby().state()).isEqualTo(State.PROMOTED);
       assertThat(primary.kv().get("promoted")).isEqualTo("3");
+    }
+  }
+
+  @Test
+  void aStandbyGrowsBeforeItsProtectedSourceResponds() throws Exception {
+    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        LocalLab site = new LocalLab(second)) {
+      Path secret = Files.createDirectories(second.resolve("data/secrets/source"));
+      Files.writeString(secret.resolve("password"), "of the source");
+      site.security(
+          SECURE
+              + "\n  standby: {endpoints: ['http://127.0.0.1:%d'], passwordSecretRef: source}"
+                  .formatted(silent.getLocalPort()));
+      site.want(3, CHEAP_LOGINS);
+      site.until(
+          "three voters",
+          status -> status.replicas() == 3 && has(status, "Ready", "StandbySeeding"));
     }
   }
 
