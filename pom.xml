@@ -89,6 +89,10 @@
     <josdk.version>5.3.2</josdk.version>
     <!-- The Fabric8 line of Java Operator SDK ${josdk.version}. -->
     <fabric8.version>7.6.1</fabric8.version>
+    <!-- These three are ahead of quarkus-bom, for their security fixes. Quarkus substitutes private code of Netty, so run store/native/analyze after an update. -->
+    <netty.version>4.1.142.Final</netty.version>
+    <jackson.version>2.22.4</jackson.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <!-- These two equal what quarkus-bom ${quarkus.version} manages; the build plugins need them spelled out. -->
     <protoc.version>4.35.0</protoc.version>
     <grpc.version>1.81.0</grpc.version>
@@ -101,15 +105,36 @@
     <zstd-jni.version>1.5.7-15</zstd-jni.version>
     <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.5.0</archunit.version>
-    <!-- Whether a failed training of an AOT cache fails the build. A release sets it. -->
+    <!-- Whether a failed training of an AOT cache fails the build. A release and the images set it. -->
     <kvorum.aot.required>false</kvorum.aot.required>
     <!-- What Chronicle Map and the off-heap reads need from the JVM; the launcher passes the same flags. -->
     <kvorum.jvm.flags>--add-opens=java.base/java.lang=ALL-UNNAMED --add-opens=java.base/java.lang.reflect=ALL-UNNAMED --add-exports=java.base/sun.nio.ch=ALL-UNNAMED --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dchronicle.analytics.disable=true</kvorum.jvm.flags>
   </properties>
   <dependencyManagement>
     <dependencies>
+      <!-- The first BOM that manages an artifact decides its version, so quarkus-bom comes last. -->
       <dependency>
-        <!-- Before quarkus-bom, which manages another version. -->
+        <groupId>io.netty</groupId>
+        <artifactId>netty-bom</artifactId>
+        <version>${netty.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>com.fasterxml.jackson</groupId>
+        <artifactId>jackson-bom</artifactId>
+        <version>${jackson.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bc-jdk18on-bom</artifactId>
+        <version>${bouncycastle.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
         <groupId>io.fabric8</groupId>
         <artifactId>kubernetes-client-bom</artifactId>
         <version>${fabric8.version}</version>
