@@ -26,6 +26,8 @@
     <kvorum.image.trained>false</kvorum.image.trained>
     <!-- With true, only the operator's startup cache is left out. -->
     <kvorum.image.operator.trained>${kvorum.image.trained}</kvorum.image.operator.trained>
+    <!-- The training is the only step that runs the image's files, so its failure may mean that the image does not work. -->
+    <kvorum.aot.required>true</kvorum.aot.required>
     <kvorum.dist>${project.basedir}/../store/server/target/kvorum</kvorum.dist>
     <runtime>${project.build.directory}/runtime/opt/java</runtime>
     <store>${project.build.directory}/store/opt/kvorum</store>
@@ -37,7 +39,8 @@
     <image.data>/var/lib/kvorum/default</image.data>
     <operator>${project.build.directory}/operator/opt/kvorum</operator>
     <!-- NeverActAsServerClassMachine selects the serial collector unless the user chooses another, which UseSerialGC would forbid; TieredCompilation keeps the optimizing compiler. -->
-    <operator.options>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED -XX:+NeverActAsServerClassMachine -XX:+TieredCompilation -XX:+UseCompressedOops -XX:MaxRAMPercentage=60 -XX:-UsePerfData -XX:+ExitOnOutOfMemoryError -Djava.util.logging.manager=org.jboss.logmanager.LogManager</operator.options>
+    <jdk.options>-XX:+NeverActAsServerClassMachine -XX:+TieredCompilation</jdk.options>
+    <operator.options>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED ${jdk.options} -XX:+UseCompressedOops -XX:MaxRAMPercentage=60 -XX:-UsePerfData -XX:+ExitOnOutOfMemoryError -Djava.util.logging.manager=org.jboss.logmanager.LogManager</operator.options>
     <!-- jdk.compiler: Chronicle Map looks one up. jdk.jcmd: thread dumps and heap histograms of a running pod. -->
     <runtime.modules>java.instrument,java.logging,java.management,java.naming,java.net.http,java.security.jgss,java.security.sasl,java.sql,java.xml,jdk.compiler,jdk.crypto.ec,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.naming.dns,jdk.unsupported,jdk.zipfs</runtime.modules>
     <!-- Native debug information is excluded by its file name, because stripping it would need objcopy for each architecture. -->
@@ -118,7 +121,7 @@
                 <image>${kvorum.image.store}</image>
               </to>
               <container>
-                <entrypoint>/opt/java/bin/java,@/opt/kvorum/lib/jvm.options,-XX:+NeverActAsServerClassMachine,-XX:+TieredCompilation,-Djava.library.path=/opt/kvorum/lib/native,-XX:AOTCache=/opt/kvorum/lib/kvorum.aot,-jar,/opt/kvorum/lib/kvorum.jar</entrypoint>
+                <entrypoint>/opt/java/bin/java,@/opt/kvorum/lib/jvm.options,@/opt/kvorum/lib/jdk.options,-Djava.library.path=/opt/kvorum/lib/native,-XX:AOTCache=/opt/kvorum/lib/kvorum.aot,-jar,/opt/kvorum/lib/kvorum.jar</entrypoint>
                 <environment>
                   <KVORUM_IMAGE_DATA_DIR>${image.data}</KVORUM_IMAGE_DATA_DIR>
                 </environment>
@@ -199,7 +202,7 @@
           <dependency>
             <groupId>com.fasterxml.jackson.core</groupId>
             <artifactId>jackson-databind</artifactId>
-            <version>2.22.0</version>
+            <version>${jackson.version}</version>
           </dependency>
           <dependency>
             <groupId>org.apache.commons</groupId>
@@ -237,10 +240,11 @@
                   <patternset includes="META-INF/native/*.so"/>
                   <mapper type="flatten"/>
                 </unzip>
+                <echo file="${commands}/opt/kvorum/lib/jdk.options" message="${jdk.options}&#10;"/>
                 <!-- The image has no shell. The kernel runs such a file as "java @OPTIONS FILE ARGUMENTS", and the program takes FILE for its name. -->
                 <concat destfile="${commands}/opt/kvorum/lib/command.options" fixlastline="true">
                   <path location="${store}/lib/jvm.options"/>
-                  <footer filtering="false">-XX:+NeverActAsServerClassMachine -XX:+TieredCompilation -Djava.library.path=/opt/kvorum/lib/native -XX:AOTCache=/opt/kvorum/lib/kvorum.aot -jar /opt/kvorum/lib/kvorum.jar&#10;</footer>
+                  <footer filtering="false">${jdk.options} -Djava.library.path=/opt/kvorum/lib/native -XX:AOTCache=/opt/kvorum/lib/kvorum.aot -jar /opt/kvorum/lib/kvorum.jar&#10;</footer>
                 </concat>
                 <echo file="${commands}/usr/local/bin/kvorum" message="#!/opt/java/bin/java @/opt/kvorum/lib/command.options&#10;"/>
                 <copy file="${commands}/usr/local/bin/kvorum" tofile="${commands}/usr/local/bin/etcd" overwrite="true"/>
@@ -353,6 +357,16 @@
     </plugins>
   </build>
   <profiles>
+    <profile>
+      <!-- These JDKs have no option that changes only the default collector, so their own default applies. -->
+      <id>later-jdk</id>
+      <activation>
+        <jdk>[26,)</jdk>
+      </activation>
+      <properties>
+        <jdk.options>--enable-final-field-mutation=ALL-UNNAMED</jdk.options>
+      </properties>
+    </profile>
     <profile>
       <!-- One more image, for members and agents alike: the native executable on a C library. -->
       <id>native</id>
@@ -492,7 +506,7 @@
                     <image>${kvorum.image.store}</image>
                   </to>
                   <container>
-                    <entrypoint>/opt/java/bin/java,@/opt/kvorum/lib/jvm.options,-XX:+NeverActAsServerClassMachine,-XX:+TieredCompilation,-Djava.library.path=/opt/kvorum/lib/native,-jar,/opt/kvorum/lib/kvorum.jar</entrypoint>
+                    <entrypoint>/opt/java/bin/java,@/opt/kvorum/lib/jvm.options,@/opt/kvorum/lib/jdk.options,-Djava.library.path=/opt/kvorum/lib/native,-jar,/opt/kvorum/lib/kvorum.jar</entrypoint>
                     <environment>
                       <KVORUM_IMAGE_DATA_DIR>${image.data}</KVORUM_IMAGE_DATA_DIR>
                     </environment>

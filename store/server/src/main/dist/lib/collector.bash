@@ -2,12 +2,25 @@
 # Sets the array "collector" to the JVM options that select the garbage collector: the serial one, unless the user has chosen another.
 # The JVM refuses to start when two collectors are selected.
 
-user_options="${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-} ${KVORUM_JVM_OPTIONS:-}"
-if [[ $user_options =~ -XX:(\+Use(Serial|Parallel|G1|Z|Shenandoah|Epsilon)|-UseSerial)GC ]]; then
+may_choose_collector() { # options, depth of files; a file that cannot be read here may choose one too
+  local word words file
+  [[ $1 =~ (\+Use(Serial|Parallel|G1|Z|Shenandoah|Epsilon)|-UseSerial)GC|AggressiveHeap ]] && return 0
+  [[ $1 =~ @|-XX:(Flags|VMOptionsFile)= ]] || return 1
+  read -r -d '' -a words <<<"${1//[\"\']/}"
+  for word in "${words[@]}"; do
+    case $word in
+      @*) file=${word#@} ;;
+      -XX:Flags=* | -XX:VMOptionsFile=*) file=${word#*=} ;;
+      *) continue ;;
+    esac
+    [[ -f $file && -r $file && $2 -lt 3 ]] || return 0
+    may_choose_collector "$(sed '/^[[:space:]]*#/d' <"$file")" $(($2 + 1)) && return 0
+  done
+  return 1
+}
+
+if may_choose_collector "${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-} ${KVORUM_JVM_OPTIONS:-}" 0; then
   collector=()
-elif [[ $user_options =~ @|-XX:(Flags|VMOptionsFile)= || $user_options == *AggressiveHeap* ]]; then
-  # A file of options may choose one. The first option makes the serial collector the JVM's default, as in the images; the second keeps the optimizing compiler.
-  collector=(-XX:+NeverActAsServerClassMachine -XX:+TieredCompilation)
 else
   collector=(-XX:+UseSerialGC)
 fi

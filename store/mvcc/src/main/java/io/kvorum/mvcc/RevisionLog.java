@@ -158,6 +158,9 @@ public interface RevisionLog extends AutoCloseable {
     return true;
   }
 
+  /** Waits for the first segment file, and throws if anything but a full disk has prevented it. */
+  default void requireWritable() throws IOException {}
+
   /** Whether a few records fit even on a full disk, because a file for them is allocated already. Any thread. */
   default boolean takesSmallWrites() {
     return canAllocate();

@@ -128,6 +128,21 @@ final class Member implements AutoCloseable {
     }
   }
 
+  /** Call it as late as possible, because the store creates its first files meanwhile. */
+  void requireWritable() throws StartException {
+    try {
+      opened.store().requireWritable();
+    } catch (IOException e) {
+      String advice =
+          e.getCause() instanceof LinkageError
+              ? "Java " + Runtime.version().feature() + " may be unsuitable, so try Java 25"
+              : "check that the file system is writable and supports mmap";
+      throw new StartException(
+          "cannot create a segment file",
+          opened.directory().store() + ": " + e.getMessage() + "; " + advice);
+    }
+  }
+
   static StartException damaged(IOException damage) {
     return new StartException("data is damaged; replace this member", damage.getMessage());
   }

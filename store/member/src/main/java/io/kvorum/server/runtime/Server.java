@@ -197,6 +197,7 @@ public final class Server implements AutoCloseable {
       if (!config.warmUpTime().isZero()) {
         member.content.health().awaitWarmUp(warmUp::isFinished);
       }
+      member.requireWritable();
       starting.close();
       ports = ClientPorts.open(config, tls.client(), member.content);
       directory.logBegun();

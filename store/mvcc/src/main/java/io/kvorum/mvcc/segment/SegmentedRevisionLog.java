@@ -310,6 +310,11 @@ public final class SegmentedRevisionLog implements RevisionLog {
   }
 
   @Override
+  public void requireWritable() throws IOException {
+    spares.requireWritable();
+  }
+
+  @Override
   public boolean takesSmallWrites() {
     if (canAllocate() || spares.hasFile()) {
       return true;

@@ -1,5 +1,6 @@
 package io.kvorum.mvcc.segment;
 
+import io.kvorum.files.FileErrors;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -53,6 +54,16 @@ final class Spares implements AutoCloseable {
     if (ready != null && ready.size().chunks() > wanted.chunks()) {
       next = null;
       files.discard(ready);
+    }
+  }
+
+  /** Waits for the files that are being made, and throws if anything but a full disk has prevented one. */
+  synchronized void requireWritable() throws IOException {
+    for (CompletableFuture<ActiveSegment> file : java.util.Arrays.asList(next, reserve)) {
+      Throwable failure = file == null ? null : file.handle((_, thrown) -> thrown).join();
+      if (failure != null && !FileErrors.isDiskFull(failure)) {
+        throw new IOException(failure.getCause());
+      }
     }
   }
 
@@ -144,7 +155,7 @@ final class Spares implements AutoCloseable {
   @Override
   public synchronized void close() {
     for (CompletableFuture<ActiveSegment> file : java.util.Arrays.asList(next, reserve)) {
-      ActiveSegment unused = await(file);
+      ActiveSegment unused = file == null ? null : file.exceptionally(_ -> null).join();
       if (unused != null) {
         files.discard(unused);
       }

@@ -593,6 +593,11 @@ public final class VersionedStore implements MvccStore {
   }
 
   @Override
+  public void requireWritable() throws IOException {
+    log.requireWritable();
+  }
+
+  @Override
   public boolean takesSmallWrites() {
     return log.takesSmallWrites();
   }
