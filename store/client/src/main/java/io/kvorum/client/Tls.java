@@ -4,6 +4,7 @@ import io.grpc.ChannelCredentials;
 import io.kvorum.client.x509.CertifiedKey;
 import io.kvorum.client.x509.PemFile;
 import io.kvorum.client.x509.ServerTrust;
+import io.kvorum.client.x509.SystemAuthorities;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
@@ -18,12 +19,13 @@ import javax.net.ssl.X509KeyManager;
  * The TLS settings of a client. The PEM data is read again for each connection, so renewed files
  * take effect.
  *
- * @param authorities the CA certificates, all of which are trusted; empty to use the JDK's CAs
+ * @param authorities the CA certificates, all of which are trusted; empty to use the CAs of Java
+ *     and of the operating system
  * @param identity the client certificate for mTLS
  * @param anyServer whether to accept any server certificate; only for tests
  */
 public record Tls(Optional<Pem> authorities, Optional<Identity> identity, boolean anyServer) {
-  /** Trusts the JDK's CAs and presents no client certificate. */
+  /** Trusts the CAs of Java and of the operating system and presents no client certificate. */
   public static final Tls DEFAULT = new Tls(Optional.empty(), Optional.empty(), false);
 
   /** Text in PEM form. */
@@ -80,7 +82,7 @@ public record Tls(Optional<Pem> authorities, Optional<Identity> identity, boolea
     try {
       return authorities.isPresent()
           ? ServerTrust.trusting(parse(authorities.get(), "the CA bundle").certificates())
-          : ServerTrust.of(null)[0];
+          : ServerTrust.trusting(SystemAuthorities.read(System.getenv()));
     } catch (GeneralSecurityException unusable) {
       throw new IOException("cannot load the trusted CAs: " + unusable.getMessage(), unusable);
     }

@@ -7,14 +7,11 @@ import io.kvorum.client.Address;
 import io.kvorum.client.Tls;
 import io.kvorum.client.x509.HostNames;
 import io.kvorum.client.x509.LenientTls;
-import io.kvorum.client.x509.ServerTrust;
 import io.netty.handler.ssl.DelegatingSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import java.io.IOException;
-import java.security.GeneralSecurityException;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
-import javax.net.ssl.TrustManager;
 
 /**
  * Channels that send every host name as SNI, by which a proxy may choose its backend. The JDK
@@ -32,7 +29,7 @@ public final class ClientChannels {
     if (!address.secure() || address.isSocket()) {
       return address.connect(tls);
     }
-    SslContextBuilder context = GrpcSslContexts.forClient().trustManager(trustManager(tls));
+    SslContextBuilder context = GrpcSslContexts.forClient().trustManager(tls.trustManager());
     tls.keyManager().ifPresent(context::keyManager);
     return address.connect(
         NettySslContextChannelCredentials.create(
@@ -42,17 +39,6 @@ public final class ClientChannels {
                 withServerName(engine);
               }
             }));
-  }
-
-  private static TrustManager trustManager(Tls tls) throws IOException {
-    if (tls.anyServer() || tls.authorities().isPresent()) {
-      return tls.trustManager();
-    }
-    try {
-      return ServerTrust.trusting(SystemAuthorities.read(System.getenv()));
-    } catch (GeneralSecurityException e) {
-      throw new IOException("cannot load this system's CAs: " + e.getMessage(), e);
-    }
   }
 
   static SSLEngine withServerName(SSLEngine engine) {

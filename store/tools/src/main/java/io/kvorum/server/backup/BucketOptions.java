@@ -34,8 +34,8 @@ public final class BucketOptions {
       names = {"--s3-ca-file", "--gcs-ca-file", "--azure-ca-file"},
       paramLabel = "FILE",
       description =
-          "CA bundle that verifies the storage's certificate (default: the CAs of the Java"
-              + " runtime)")
+          "CA bundle that verifies the storage's certificate (default: the CAs of Java and of"
+              + " the operating system)")
   private Path caFile;
 
   @Option(

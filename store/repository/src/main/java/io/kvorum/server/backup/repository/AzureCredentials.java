@@ -86,7 +86,7 @@ final class AzureCredentials {
             + "/oauth2/v2.0/token";
     proxies.requireConfidential("AZURE_AUTHORITY_HOST", url);
     return new AccessTokens(
-        new RestClient(proxies, StorageTrust.forTokens(options), _ -> {}, sleeper),
+        new RestClient(proxies, StorageTrust.forTokenServices(options), _ -> {}, sleeper),
         () -> tokenRequest(url, options),
         "check that client "
             + options.variable("AZURE_CLIENT_ID")

@@ -67,7 +67,7 @@ final class AzureStore implements Bucket {
     this.client =
         new RestClient(
             new Proxies(options.environment()),
-            StorageTrust.of(options),
+            StorageTrust.forStorage(options),
             AzureCredentials.of(account, containerUrl, options, sleeper, clock),
             sleeper);
   }

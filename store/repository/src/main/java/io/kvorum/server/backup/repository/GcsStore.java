@@ -59,7 +59,8 @@ final class GcsStore implements Bucket {
     Proxies proxies = new Proxies(options.environment());
     proxies.requireConfidential("--gcs-endpoint", endpoint);
     this.client =
-        new RestClient(proxies, StorageTrust.of(options), tokens(options, sleeper, clock), sleeper);
+        new RestClient(
+            proxies, StorageTrust.forStorage(options), tokens(options, sleeper, clock), sleeper);
   }
 
   private static AccessTokens tokens(

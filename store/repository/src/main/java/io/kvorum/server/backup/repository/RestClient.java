@@ -8,7 +8,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -51,20 +50,19 @@ final class RestClient implements AutoCloseable {
   private final Signer signer;
   private final RateLimit.Sleeper sleeper;
 
-  /** Creates a client without credentials that trusts the runtime's CAs. */
+  /** Creates a client for plain HTTP, without credentials or trusted CAs. */
   RestClient(Proxies proxies, RateLimit.Sleeper sleeper) {
-    this(proxies, Optional.empty(), _ -> {}, sleeper);
+    this(proxies, new TrustManager[0], _ -> {}, sleeper);
   }
 
-  RestClient(
-      Proxies proxies, Optional<TrustManager[]> trust, Signer signer, RateLimit.Sleeper sleeper) {
-    HttpClient.Builder builder =
+  RestClient(Proxies proxies, TrustManager[] trust, Signer signer, RateLimit.Sleeper sleeper) {
+    this.http =
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
             .connectTimeout(CONNECT_TIMEOUT)
-            .proxy(proxies);
-    trust.map(StorageTrust::context).ifPresent(builder::sslContext);
-    this.http = builder.build();
+            .proxy(proxies)
+            .sslContext(StorageTrust.context(trust))
+            .build();
     this.proxies = proxies;
     this.signer = signer;
     this.sleeper = sleeper;

@@ -69,7 +69,7 @@ final class S3Clients {
             .build();
     S3ClientBuilder builder =
         S3Client.builder()
-            .httpClient(http(options.endpoint(), StorageTrust.of(options), options.environment()))
+            .httpClient(http(StorageTrust.forStorage(options), options.environment()))
             .credentialsProvider(S3Credentials.of(options, gcs))
             .region(Region.of(region))
             .forcePathStyle(options.pathStyle() || gcs || options.endpoint().filter(S3Endpoint::isRejectedByJava).isPresent())
@@ -90,23 +90,21 @@ final class S3Clients {
     return builder.build();
   }
 
-  /** Returns an HTTP client that trusts the given CAs, or else the runtime's. */
-  static SdkHttpClient http(Optional<URI> endpoint, Optional<TrustManager[]> given, Map<String, String> environment) {
-    Optional<TrustManager[]> trust = given.or(() -> endpoint.filter(S3Endpoint::isRejectedByJava).map(_ -> StorageTrust.ofRuntime()));
+  /** Returns an HTTP client that trusts the given CAs. */
+  static SdkHttpClient http(TrustManager[] trust, Map<String, String> environment) {
     Proxies proxies = new Proxies(environment);
     if (proxies.isEmpty()) {
       // This client follows the JVM's proxy properties.
       UrlConnectionHttpClient.Builder http = UrlConnectionHttpClient.builder().connectionTimeout(CONNECT_TIMEOUT).socketTimeout(READ_TIMEOUT);
-      trust.ifPresent(managers -> http.tlsTrustManagersProvider(() -> managers));
-      return http.build();
+      return http.tlsTrustManagersProvider(() -> trust).build();
     }
-    Optional<SSLSocketFactory> sockets = trust.map(managers -> StorageTrust.context(managers).getSocketFactory());
+    SSLSocketFactory sockets = StorageTrust.context(trust).getSocketFactory();
     return UrlConnectionHttpClient.create(uri -> {
       HttpURLConnection connection = proxies.open(uri);
       connection.setConnectTimeout((int) CONNECT_TIMEOUT.toMillis());
       connection.setReadTimeout((int) READ_TIMEOUT.toMillis());
       if (connection instanceof HttpsURLConnection tls) {
-        sockets.ifPresent(tls::setSSLSocketFactory);
+        tls.setSSLSocketFactory(sockets);
       }
       return connection;
     });

@@ -107,7 +107,7 @@ record S3RoleCredentials(String source, AwsCredentialsProvider provider)
             .map(url -> Redaction.plainUri("AWS_ENDPOINT_URL_STS", url));
     StsClientBuilder client =
         StsClient.builder()
-            .httpClient(S3Clients.http(endpoint, StorageTrust.forTokens(options), environment))
+            .httpClient(S3Clients.http(StorageTrust.forTokenServices(options), environment))
             // The web identity token authenticates the request.
             .credentialsProvider(AnonymousCredentialsProvider.create())
             .region(Region.of(region))

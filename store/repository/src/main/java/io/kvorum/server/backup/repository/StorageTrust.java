@@ -3,6 +3,7 @@ package io.kvorum.server.backup.repository;
 import io.kvorum.client.LimitedInput;
 import io.kvorum.client.x509.PemFile;
 import io.kvorum.client.x509.ServerTrust;
+import io.kvorum.client.x509.SystemAuthorities;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.base.TextFile;
 import java.io.ByteArrayInputStream;
@@ -14,11 +15,11 @@ import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
 import java.util.Collection;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
+import software.amazon.awssdk.http.SystemPropertyTlsKeyManagersProvider;
 
 /** The CAs that verify object storage. */
 final class StorageTrust {
@@ -27,38 +28,39 @@ final class StorageTrust {
   static SSLContext context(TrustManager[] trust) {
     try {
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(null, trust, null);
+      // As in the JDK's default context, javax.net.ssl.keyStore may name a client certificate.
+      context.init(SystemPropertyTlsKeyManagersProvider.create().keyManagers(), trust, null);
       return context;
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("cannot set up TLS: " + e.getMessage(), e);
     }
   }
 
-  static TrustManager[] ofRuntime() {
-    try {
-      return ServerTrust.of(null);
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("cannot read the JDK's CAs: " + e.getMessage(), e);
-    }
-  }
-
-  /** Returns the CAs of the options' file, if they name one. */
-  static Optional<TrustManager[]> of(S3Options options) throws BackupException {
+  /** Returns the CAs of the options' file, or else the system's. */
+  static TrustManager[] forStorage(S3Options options) throws BackupException {
     return options.caFile().isPresent()
-        ? Optional.of(trusted(options.caFile().get(), List.of()))
-        : Optional.empty();
+        ? trusted(options.caFile().get(), List.of())
+        : new TrustManager[] {ofSystem(options)};
   }
 
   /**
-   * Returns the CAs for STS and Microsoft Entra ID, if the options name a file. The runtime's CAs
-   * stay trusted, because private storage can accept the tokens of a public service.
+   * Returns the CAs for STS and Microsoft Entra ID. The system's CAs stay trusted beside those of a
+   * file, because private storage can accept the tokens of a public service.
    */
-  static Optional<TrustManager[]> forTokens(S3Options options) throws BackupException {
-    if (options.caFile().isEmpty()) {
-      return Optional.empty();
+  static TrustManager[] forTokenServices(S3Options options) throws BackupException {
+    X509TrustManager system = ofSystem(options);
+    return options.caFile().isPresent()
+        ? trusted(options.caFile().get(), List.of(system.getAcceptedIssuers()))
+        : new TrustManager[] {system};
+  }
+
+  private static X509TrustManager ofSystem(S3Options options) throws BackupException {
+    try {
+      return (X509TrustManager) ServerTrust.trusting(SystemAuthorities.read(options.environment()));
+    } catch (IOException | GeneralSecurityException e) {
+      throw new BackupException(
+          Reason.DESTINATION_UNAVAILABLE, "cannot load this system's CAs: " + e.getMessage());
     }
-    X509TrustManager runtime = (X509TrustManager) ofRuntime()[0];
-    return Optional.of(trusted(options.caFile().get(), List.of(runtime.getAcceptedIssuers())));
   }
 
   private static Collection<? extends Certificate> certificates(Path file)

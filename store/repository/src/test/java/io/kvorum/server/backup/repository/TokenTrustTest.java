@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpsServer;
+import io.kvorum.client.x509.ServerTrust;
 import io.kvorum.server.tls.Authority;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import javax.net.ssl.X509TrustManager;
@@ -108,11 +110,34 @@ class TokenTrustTest {
   }
 
   @Test
+  void withoutACaFileTheSystemsCasVerifyStorageAndTokenServices() throws Exception {
+    Map<String, String> environment = new HashMap<>(trusting(authority).environment());
+    environment.put("SSL_CERT_FILE", temp.resolve("ca.pem").toString());
+    // The issuer answers every request with 200, so it serves as the storage too.
+    URI endpoint = URI.create(environment.get("AZURE_AUTHORITY_HOST"));
+    S3Options options =
+        new S3Options(
+            Optional.of(endpoint),
+            Optional.empty(),
+            true,
+            Optional.empty(),
+            Optional.empty(),
+            environment);
+
+    deleteOnS3(options);
+    deleteOnAzure(options);
+
+    Authority.write(temp.resolve("ca.pem"), Authority.pem(new Authority("other").certificate));
+    assertThatThrownBy(() -> deleteOnS3(options)).hasMessageContaining("unknown authority");
+    assertThatThrownBy(() -> deleteOnAzure(options)).hasMessageContaining("unknown authority");
+  }
+
+  @Test
   void thePublicCasVerifyTokenServicesButNotTheStorage() throws Exception {
     S3Options options = trusting(authority);
-    X509TrustManager runtime = (X509TrustManager) StorageTrust.ofRuntime()[0];
-    X509TrustManager tokens = (X509TrustManager) StorageTrust.forTokens(options).orElseThrow()[0];
-    X509TrustManager objects = (X509TrustManager) StorageTrust.of(options).orElseThrow()[0];
+    X509TrustManager runtime = (X509TrustManager) ServerTrust.of(null)[0];
+    X509TrustManager tokens = (X509TrustManager) StorageTrust.forTokenServices(options)[0];
+    X509TrustManager objects = (X509TrustManager) StorageTrust.forStorage(options)[0];
     assertThat(tokens.getAcceptedIssuers()).contains(runtime.getAcceptedIssuers());
     assertThat(objects.getAcceptedIssuers()).containsExactly(authority.certificate);
   }

@@ -1,8 +1,6 @@
-package io.kvorum.server.tls;
+package io.kvorum.client.x509;
 
 import io.kvorum.client.LimitedInput;
-import io.kvorum.client.x509.PemFile;
-import io.kvorum.client.x509.ServerTrust;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -21,7 +19,7 @@ import javax.net.ssl.X509TrustManager;
  * The CAs that are trusted if no CA file is given: those of the Java runtime, and those of the
  * operating system, which etcd uses. A user who sets Java's trust store gets only that.
  */
-final class SystemAuthorities {
+public final class SystemAuthorities {
   /** Where Linux distributions keep their bundle. The first one that exists counts. */
   private static final List<String> BUNDLES =
       List.of(
@@ -38,7 +36,7 @@ final class SystemAuthorities {
   private SystemAuthorities() {}
 
   /** Reads the CAs. As in Go, files that are missing or have no certificates are skipped. */
-  static List<X509Certificate> read(Map<String, String> environment)
+  public static List<X509Certificate> read(Map<String, String> environment)
       throws GeneralSecurityException {
     X509TrustManager runtime = (X509TrustManager) ServerTrust.of(null)[0];
     Set<X509Certificate> found = new LinkedHashSet<>(List.of(runtime.getAcceptedIssuers()));
