@@ -6,11 +6,14 @@
   <artifactId>kvorum-native-builder</artifactId>
   <version>0</version>
   <packaging>pom</packaging>
+  <properties>
+    <builder.version>25.0.2</builder.version>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>org.graalvm.nativeimage</groupId>
       <artifactId>svm</artifactId>
-      <version>25.0.2</version>
+      <version>${builder.version}</version>
     </dependency>
   </dependencies>
   <build>

@@ -3,20 +3,28 @@ package io.kvorum.graal;
 import com.oracle.svm.core.annotate.Alias;
 import com.oracle.svm.core.annotate.Substitute;
 import com.oracle.svm.core.annotate.TargetClass;
+import java.util.function.BooleanSupplier;
 import org.graalvm.word.UnsignedWord;
 import org.graalvm.word.WordFactory;
 
 /**
  * Replaces two rules of GraalVM's adaptive collection policy, so that full collections are rare and
  * the heap stays small. No option sets them. The collector calls these methods, so they must not
- * allocate. All members that are named here exist in both GraalVM 25.0.2 and 25.0.4.
+ * allocate.
  */
 final class GenerationSizes {
   private static final String PACKAGE = "com.oracle.svm.core.genscavenge.";
 
   private GenerationSizes() {}
 
-  @TargetClass(className = PACKAGE + "AbstractCollectionPolicy")
+  static final class Fits implements BooleanSupplier {
+    @Override
+    public boolean getAsBoolean() {
+      return TargetFit.check(Sizes.class, Average.class, Policy.class);
+    }
+  }
+
+  @TargetClass(className = PACKAGE + "AbstractCollectionPolicy", onlyWith = Fits.class)
   static final class Sizes {
     @Alias
     native UnsignedWord getMaximumYoungGenerationSize();
@@ -25,13 +33,13 @@ final class GenerationSizes {
     native UnsignedWord getOldGenerationCapacity();
   }
 
-  @TargetClass(className = PACKAGE + "AdaptivePaddedAverage")
+  @TargetClass(className = PACKAGE + "AdaptivePaddedAverage", onlyWith = Fits.class)
   static final class Average {
     @Alias
     native double getPaddedAverage();
   }
 
-  @TargetClass(className = PACKAGE + "AdaptiveCollectionPolicy")
+  @TargetClass(className = PACKAGE + "AdaptiveCollectionPolicy", onlyWith = Fits.class)
   static final class Policy {
     @Alias long majorCount;
     @Alias Average avgPromoted;

@@ -2,6 +2,7 @@ package io.kvorum.graal;
 
 import com.oracle.svm.core.annotate.Substitute;
 import com.oracle.svm.core.annotate.TargetClass;
+import java.util.function.BooleanSupplier;
 import java.util.zip.CRC32C;
 import org.graalvm.nativeimage.PinnedObject;
 import org.graalvm.nativeimage.c.CContext;
@@ -16,6 +17,13 @@ import org.graalvm.word.PointerBase;
 final class HardwareCrc32c {
   private HardwareCrc32c() {}
 
+  static final class Fits implements BooleanSupplier {
+    @Override
+    public boolean getAsBoolean() {
+      return TargetFit.check(Intrinsics.class);
+    }
+  }
+
   @CContext(Crc32cLibrary.class)
   @CLibrary(value = Crc32cLibrary.NAME, requireStatic = true)
   static final class Function {
@@ -26,7 +34,9 @@ final class HardwareCrc32c {
   }
 
   /** The two methods that a JVM replaces with intrinsics. Their callers check the bounds. */
-  @TargetClass(value = CRC32C.class, onlyWith = Crc32cLibrary.class)
+  @TargetClass(
+      value = CRC32C.class,
+      onlyWith = {Crc32cLibrary.class, Fits.class})
   static final class Intrinsics {
     private Intrinsics() {}
 

@@ -4,6 +4,7 @@ import static org.graalvm.nativeimage.c.function.CFunction.Transition.NO_TRANSIT
 
 import com.oracle.svm.core.annotate.Substitute;
 import com.oracle.svm.core.annotate.TargetClass;
+import java.util.function.BooleanSupplier;
 import org.graalvm.nativeimage.c.function.CFunction;
 import org.graalvm.word.Pointer;
 import org.graalvm.word.UnsignedWord;
@@ -13,15 +14,26 @@ import org.graalvm.word.UnsignedWord;
  * time. GraalVM uses loops over words. {@code bcopy} is {@code memmove} with the arguments in this
  * order. Without a transition, no garbage collection can move the objects during the call.
  */
-@TargetClass(className = "com.oracle.svm.core.UnmanagedMemoryUtil")
 final class MemoryCopies {
   private MemoryCopies() {}
 
-  @Substitute
-  @CFunction(value = "bcopy", transition = NO_TRANSITION)
-  static native void copyLongsForward(Pointer from, Pointer to, UnsignedWord size);
+  static final class Fits implements BooleanSupplier {
+    @Override
+    public boolean getAsBoolean() {
+      return TargetFit.check(Loops.class);
+    }
+  }
 
-  @Substitute
-  @CFunction(value = "bcopy", transition = NO_TRANSITION)
-  static native void copyLongsBackward(Pointer from, Pointer to, UnsignedWord size);
+  @TargetClass(className = "com.oracle.svm.core.UnmanagedMemoryUtil", onlyWith = Fits.class)
+  static final class Loops {
+    private Loops() {}
+
+    @Substitute
+    @CFunction(value = "bcopy", transition = NO_TRANSITION)
+    static native void copyLongsForward(Pointer from, Pointer to, UnsignedWord size);
+
+    @Substitute
+    @CFunction(value = "bcopy", transition = NO_TRANSITION)
+    static native void copyLongsBackward(Pointer from, Pointer to, UnsignedWord size);
+  }
 }

@@ -45,7 +45,12 @@ final class Metadata {
             "method " + type + " " + text(method, "name") + words(method, "parameterTypes"));
       }
     }
-    objects(root, "resources").forEach(entry -> allowed.add("resource " + text(entry, "glob")));
+    for (JsonObject entry : objects(root, "resources")) {
+      allowed.add(
+          entry.has("bundle")
+              ? "bundle " + text(entry, "bundle")
+              : "resource " + text(entry, "glob"));
+    }
     for (JsonObject call : objects(root.getAsJsonObject("foreign"), "downcalls")) {
       String options =
           call.getAsJsonObject("options").entrySet().stream()
@@ -66,6 +71,7 @@ final class Metadata {
       List<String> rest = words.subList(1, words.size());
       switch (words.getFirst()) {
         case "resource" -> resources.add(object("glob", rest.getFirst()));
+        case "bundle" -> resources.add(object("bundle", rest.getFirst()));
         case "downcall" -> downcalls.add(downcall(rest));
         case "proxy" -> {
           JsonObject entry = new JsonObject();

@@ -18,6 +18,9 @@ record BuilderResult(int status, String output) {
           "(?m)^(?!\\t|java.lang.ClassNotFoundException)(.+)\n(?:\tat .*\n)*?"
               + "\tat io.quarkus.runner.Feature.beforeAnalysis");
 
+  /** A user's build goes on without such a substitution, but the tested builder must apply all. */
+  private static final Pattern MISFIT = Pattern.compile("Warning: the executable will be slower.*");
+
   private static final Pattern ERROR =
       Pattern.compile("(?m)^(Error|Fatal error|Terminating due to).*");
 
@@ -35,6 +38,10 @@ record BuilderResult(int status, String output) {
     Matcher quarkus = QUARKUS_FAILED.matcher(output);
     if (quarkus.find()) {
       throw new AnalysisException("Quarkus could not configure the builder: " + quarkus.group(1));
+    }
+    Matcher misfit = MISFIT.matcher(output);
+    if (misfit.find()) {
+      throw new AnalysisException("A substitution was left out. " + misfit.group());
     }
     int methods = Integer.parseInt(finished.group(1).replace(",", ""));
     if (methods < METHODS_MIN) {

@@ -12,6 +12,15 @@ class BuilderResultTest {
   private static final String END = "Finished generating 'kvorum-runner' in 3m 2s.\n";
 
   @Test
+  void aSubstitutionThatIsLeftOutFailsTheAnalysis() {
+    String output =
+        "Warning: the executable will be slower, because MemoryCopies does not fit\n"
+            + " 140,000 methods found reachable\nFinished generating kvorum";
+    assertThatThrownBy(new BuilderResult(0, output)::requireAccepted)
+        .hasMessageContaining("MemoryCopies");
+  }
+
+  @Test
   void aCompleteAnalysisPasses() throws AnalysisException {
     assertThat(new BuilderResult(0, COUNT + END).requireAccepted()).isEqualTo(141_804);
   }
