@@ -1,11 +1,12 @@
 #!/bin/bash
-# Checks the shell and Python scripts that are not in older-scripts.txt (shellcheck, mypy), all Go files (gofmt), and the workflows (actionlint).
+# Checks the shell and Python scripts that are not in older-scripts.txt (shellcheck, ruff, mypy), all Go files (gofmt), and the workflows (actionlint).
 # It also checks the copies of the version. Any finding fails it.
-#   checks/scripts.sh       needs Go, shellcheck, and Python 3 with venv; installs mypy and actionlint into checks/target
+#   checks/scripts.sh       needs Go, shellcheck, and Python 3 with venv; installs ruff, mypy and actionlint into checks/target
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 command -v shellcheck >/dev/null || { echo "checks/scripts.sh: shellcheck is missing: apt-get install shellcheck" >&2; exit 2; }
 ACTIONLINT=1.7.12
+SHELL_SCRIPT='^(#!.*[/ ](ba|da)?sh( |$)|# shellcheck shell=)'
 failed=0
 
 release/version --check || failed=1
@@ -21,9 +22,15 @@ for file in "${files[@]}"; do
 	[ -f "$file" ] || continue
 	case $file in
 	*.py) pythons+=("$file") ;;
-	*.sh) shells+=("$file") ;;
-	*.*) ;;
-	*) ! head -c 64 "$file" | head -n 1 | grep -aqE '^#!.*(/| )(ba|da|)sh( |$)' || shells+=("$file") ;;
+	*.sh | *.bash) shells+=("$file") ;;
+	*)
+		LC_ALL=C read -r -n 80 first <"$file" || true
+		if [[ $first =~ $SHELL_SCRIPT ]]; then
+			shells+=("$file")
+		elif [[ $first == '#!'*python* ]]; then
+			pythons+=("$file")
+		fi
+		;;
 	esac
 done
 [ ${#shells[@]} = 0 ] || shellcheck --severity=warning --external-sources "${shells[@]}" || failed=1
@@ -52,14 +59,15 @@ fi
 
 if [ ${#pythons[@]} -gt 0 ]; then
 	venv=checks/target/python
-	[ -x $venv/bin/mypy ] || { python3 -m venv $venv && $venv/bin/pip -q install mypy==1.18.2 types-PyYAML; }
+	[[ -x $venv/bin/mypy && -x $venv/bin/ruff ]] || { python3 -m venv $venv && $venv/bin/pip -q install mypy==1.18.2 ruff==0.17.8 types-PyYAML; }
+	$venv/bin/ruff check --quiet --no-cache --config checks/ruff.toml "${pythons[@]}" || failed=1
 	# Check one directory at a time, because scripts in different directories may have the same name.
 	while read -r folder; do
 		siblings=()
 		for file in "${pythons[@]}"; do
 			[ "$(dirname "$file")" != "$folder" ] || siblings+=("$file")
 		done
-		MYPYPATH=$folder $venv/bin/mypy --strict --ignore-missing-imports --no-error-summary --cache-dir checks/target/mypy "${siblings[@]}" || failed=1
+		MYPYPATH=$folder $venv/bin/mypy --strict --scripts-are-modules --ignore-missing-imports --no-error-summary --cache-dir checks/target/mypy "${siblings[@]}" || failed=1
 	done < <(dirname "${pythons[@]}" | sort -u)
 fi
 [ $failed = 1 ] || echo "${#shells[@]} shell scripts, ${#pythons[@]} Python scripts, all Go files and the workflows: nothing found"
