@@ -64,6 +64,7 @@ jobs:
           pattern: native-*
           path: ${{ runner.temp }}
       - run: >-
+          KVORUM_REGISTRY=${KVORUM_REGISTRY:-ghcr.io/${GITHUB_REPOSITORY,,}}
           release/build --out "$RUNNER_TEMP/release" --native "amd64=$RUNNER_TEMP/native-amd64" --native "arm64=$RUNNER_TEMP/native-arm64"
           ${VERSION:+"$VERSION"} 2>&1 | tee "$RUNNER_TEMP/build.log"
         env:

@@ -40,3 +40,46 @@ jobs:
           GH_REPO: ${{ github.repository }}
           GH_TOKEN: ${{ github.token }}
           PRERELEASE: ${{ contains(github.ref_name, '-') }}
+
+  # Only this job may write to the registry, and it runs none of the project's code either. It signs with the workflow's identity, so there is no key.
+  publish:
+    needs: draft
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    permissions:
+      id-token: write
+      packages: write
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: release
+      - run: sha256sum --check --quiet --strict SHA256SUMS
+      - uses: azure/setup-helm@v4
+      - uses: sigstore/cosign-installer@v3
+      - name: Log in
+        run: |
+          echo "REGISTRY=ghcr.io/${GITHUB_REPOSITORY,,}" >>"$GITHUB_ENV"
+          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN" # For skopeo and cosign.
+          helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
+        env:
+          TOKEN: ${{ github.token }}
+      - name: Push and sign the images
+        run: |
+          for image in kvorum kvorum-jvm kvorum-operator; do
+            skopeo copy --all --retry-times 3 --digestfile digest "oci-archive:$image-image-$VERSION.oci.tar" "docker://$REGISTRY/$image:$VERSION"
+            cosign sign --yes --recursive "$REGISTRY/$image@$(<digest)"
+          done
+      - name: Push and sign the charts, with those images as their defaults
+        run: |
+          for chart in kvorum kvorum-store; do
+            tar --extract --file "$chart-chart-$VERSION.tgz"
+            sed -i "s|^  repository: kvorum/|  repository: $REGISTRY/|" "$chart/values.yaml"
+            grep "repository: $REGISTRY/" "$chart/values.yaml"
+            helm package "$chart"
+            helm push "$chart-$VERSION.tgz" "oci://$REGISTRY/charts"
+            digest=$(skopeo inspect --raw "docker://$REGISTRY/charts/$chart:$VERSION" | sha256sum)
+            cosign sign --yes "$REGISTRY/charts/$chart@sha256:${digest%% *}"
+          done
