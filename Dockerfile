@@ -30,10 +30,15 @@ COPY --from=build /src/operator/target/kvorum-operator /opt/kvorum
 EXPOSE 2382
 ENTRYPOINT ["/opt/kvorum/bin/kvorum-console", "--address=0.0.0.0"]
 
+# The operator starts rarely, so it goes without the AOT cache, whose training would delay every build.
+FROM runtime AS operator
+COPY --from=build /src/images/target/operator /
+ENTRYPOINT ["/opt/java/bin/java", "@/opt/kvorum/lib/jvm.options", "-jar", "/opt/kvorum/lib/kvorum-operator.jar"]
+
 # The suite docker compares this image's configuration with that of images/pom.xml.
 FROM runtime AS store
 COPY --from=build /src/images/target/store /src/images/target/commands /src/images/target/volumes /
 ENV KVORUM_IMAGE_DATA_DIR=/var/lib/kvorum/default
 EXPOSE 2379 2380
-ENTRYPOINT ["/opt/java/bin/java", "@/opt/kvorum/lib/jvm.options", "-XX:+NeverActAsServerClassMachine", "-XX:+TieredCompilation", \
+ENTRYPOINT ["/opt/java/bin/java", "@/opt/kvorum/lib/jvm.options", "@/opt/kvorum/lib/jdk.options", \
     "-Djava.library.path=/opt/kvorum/lib/native", "-XX:AOTCache=/opt/kvorum/lib/kvorum.aot", "-jar", "/opt/kvorum/lib/kvorum.jar"]

@@ -60,6 +60,23 @@ grep -A1 'name: KVORUM_RESTORE_SOURCES' "$t/out" | grep -q 'value: Own' || {
 	failed=1
 }
 
+cp -r kvorum "$t/connected"
+chooses() { # expected architecture, those of the nodes, environment of the installed operator, settings...
+	local arch nodes=
+	for arch in $2; do nodes+="${nodes:+,}{\"metadata\": {\"labels\": {\"kubernetes.io/arch\": \"$arch\"}}}"; done
+	printf '{{ define "kvorum.lookup" }} {"items": [%s], "spec": {"template": {"spec": {"containers": [{"env": [%s]}]}}}} {{ end }}' "$nodes" "$3" >"$t/connected/templates/_lookup.tpl"
+	template "$t/connected" --show-only templates/deployment.yaml "${@:4}" >"$t/out"
+	[ "$(sed -n 's|.*kubernetes.io/arch: ||p' "$t/out")" = "$1" ] && grep -A1 'name: KVORUM_IMAGE_ARCHITECTURE' "$t/out" | grep -q "value: \"$1\"" || {
+		echo "check.sh: the architecture is not '$1' with: ${*:2}" >&2
+		failed=1
+	}
+}
+chooses arm64 'arm64 arm64' ''
+chooses amd64 'amd64 arm64' ''
+chooses amd64 arm64 '' --set architecture=amd64
+chooses arm64 'amd64 arm64' '{"name": "KVORUM_IMAGE_ARCHITECTURE", "value": "arm64"}'
+chooses '' arm64 '{"name": "KVORUM_IMAGE_ARCHITECTURE"}'
+
 # The operator has no capabilities, and containerd before 2.0 reserves the ports below 1024.
 render --set injection.port=443 --show-only templates/deployment.yaml >"$t/out"
 grep -A1 'name: net.ipv4.ip_unprivileged_port_start' "$t/out" | grep -q 'value: "443"' || {

@@ -45,11 +45,15 @@ jobs:
 
   # The image has no Maven and the job no cache, so mvnw has to download everything, as on a contributor's first day.
   only-a-jdk:
-    name: the README's test command with only a JDK
+    name: the README's test command with only JDK ${{ matrix.jdk }}
+    strategy:
+      fail-fast: false
+      matrix:
+        jdk: [25, 26, 27]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     container:
-      image: eclipse-temurin:25-jdk
+      image: eclipse-temurin:${{ matrix.jdk }}-jdk
       options: --init
     steps:
       - uses: actions/checkout@v5
@@ -60,13 +64,13 @@ jobs:
       - if: failure() || cancelled()
         uses: actions/upload-artifact@v4
         with:
-          name: logs-only-a-jdk-${{ github.run_attempt }}
+          name: logs-only-jdk-${{ matrix.jdk }}-${{ github.run_attempt }}
           path: "**/target/surefire-reports"
           retention-days: 14
 
   # The suite docker uses base images of its own. This job uses those of the Dockerfile, and a current Docker.
   only-docker:
-    name: the README's Docker command
+    name: the README's commands for Docker and kind
     strategy:
       fail-fast: false
       matrix:
@@ -80,6 +84,12 @@ jobs:
       - run: docker compose up --build --detach --wait
       - run: docker compose exec m1 kvorum put hello world
       - run: curl --fail --retry 30 --retry-delay 2 --retry-all-errors http://127.0.0.1:2382/console/
+      - uses: azure/setup-helm@v4
+      - uses: helm/kind-action@v1
+        with:
+          cluster_name: kind
+      - run: bash -ex <(grep -E '^(docker build|kind load|helm install) ' README.md)
+      - run: kubectl apply -f charts/examples/laptop.yaml && kubectl wait kvc --all --for=condition=Ready --timeout=5m
       - if: failure()
         run: docker compose logs
 

@@ -19,8 +19,8 @@ agent:
   digests: {}
 
 # The architecture of both images, as in the node label kubernetes.io/arch. Pods run only on such nodes.
-# Set it to "" for multi-architecture images.
-architecture: amd64
+# Set it to "" for multi-architecture images. With auto, it is arm64 if Helm finds only such nodes at the installation, and otherwise amd64.
+architecture: auto
 
 # Whether the platform assigns user and group IDs to pods, as OpenShift does: true, false, or auto to detect OpenShift.
 # If it does not, members run as user 1001.

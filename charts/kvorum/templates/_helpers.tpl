@@ -83,10 +83,29 @@ seccompProfile:
   type: RuntimeDefault
 {{- end }}
 
+{{/* The images' architecture. With "auto", an upgrade keeps the installed one, because the images stay when the nodes change. */}}
+{{- define "kvorum.architecture" -}}
+{{- $chosen := .Values.architecture | default "" -}}
+{{- if eq $chosen "auto" -}}
+  {{- $live := include "kvorum.lookup" (list "apps/v1" "Deployment" .Release.Namespace (include "kvorum.name" .)) | fromJson -}}
+  {{- range dig "spec" "template" "spec" "containers" list $live -}}
+    {{- range .env }}{{ if eq .name "KVORUM_IMAGE_ARCHITECTURE" }}{{ $chosen = .value | default "" }}{{ end }}{{ end -}}
+  {{- end -}}
+{{- end -}}
+{{- if eq $chosen "auto" -}}
+  {{- $found := dict -}}
+  {{- range (include "kvorum.lookup" (list "v1" "Node" "" "") | fromJson).items -}}
+    {{- $_ := set $found (dig "metadata" "labels" "kubernetes.io/arch" "" .) true -}}
+  {{- end -}}
+  {{- $chosen = and (hasKey $found "arm64") (not (hasKey $found "amd64")) | ternary "arm64" "amd64" -}}
+{{- end -}}
+{{- $chosen -}}
+{{- end }}
+
 {{/* Labels of the nodes that the image runs on, and of those that the user wants. */}}
 {{- define "kvorum.nodes" -}}
 {{- $nodes := deepCopy .Values.nodeSelector -}}
-{{- if .Values.architecture }}{{ $nodes = merge $nodes (dict "kubernetes.io/arch" .Values.architecture) }}{{ end -}}
+{{- with include "kvorum.architecture" . }}{{ $nodes = merge $nodes (dict "kubernetes.io/arch" .) }}{{ end -}}
 {{- with $nodes }}{{ toYaml . }}{{ end -}}
 {{- end }}
 

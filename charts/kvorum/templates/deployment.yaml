@@ -73,7 +73,7 @@ spec:
           value: "{{ range $version, $digest := . }}{{ $version }}@{{ $digest }},{{ end }}"
         {{- end }}
         - name: KVORUM_IMAGE_ARCHITECTURE
-          value: {{ .Values.architecture | quote }}
+          value: {{ include "kvorum.architecture" . | quote }}
         {{- if ne (include "kvorum.assignedUsers" .) "false" }}
         - name: KVORUM_ASSIGNED_USERS
           value: {{ include "kvorum.assignedUsers" . | quote }}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,11 +14,10 @@ import (
 	"kvorum.io/e2e/harness/suite"
 )
 
-const (
-	// readmeBuild is the command whose module "images" images.sh has built, on a base image that needs no registry.
-	readmeBuild = "./mvnw -Pimage -DskipTests package"
-	readmeLoad  = "kind load image-archive images/target/"
-)
+const readmeLoad = "kind load docker-image "
+
+// readmeBuild matches a build of the README. The suite docker runs those, and images.sh has packed the same files.
+var readmeBuild = regexp.MustCompile(`^docker build -t (\S+)(?: --target (operator))? \.$`)
 
 func isReadme(s scenario) bool { return s.name == "readme" }
 
@@ -54,8 +54,9 @@ func readme(w *world) error {
 	if err := w.kindVolumes(); err != nil {
 		return err
 	}
+	archives := map[string]string{}
 	for _, command := range said.commands {
-		if err := w.typeCommand(command); err != nil {
+		if err := w.typeCommand(command, archives); err != nil {
 			return fmt.Errorf("the README's command %q: %w", command, err)
 		}
 	}
@@ -82,14 +83,24 @@ func readme(w *world) error {
 }
 
 // typeCommand runs a line of the README. kind cannot run here, so the node imports the archive with kind's arguments.
-func (w *world) typeCommand(command string) error {
+// archives has the archive of each image that an earlier line has built.
+func (w *world) typeCommand(command string, archives map[string]string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 6*time.Minute)
 	defer cancel()
-	switch {
-	case command == readmeBuild:
+	switch build := readmeBuild.FindStringSubmatch(command); {
+	case build != nil:
+		archives[build[1]] = filepath.Join(w.images, "kvorum-"+cmp.Or(build[2], "store")+".tar")
 		return nil
 	case strings.HasPrefix(command, readmeLoad):
-		return w.scriptUntil(ctx, "image.sh", "kind", filepath.Join(w.images, strings.TrimPrefix(command, readmeLoad)))
+		for _, image := range strings.Fields(strings.TrimPrefix(command, readmeLoad)) {
+			if archives[image] == "" {
+				return fmt.Errorf("no earlier command builds %s", image)
+			}
+			if err := w.scriptUntil(ctx, "image.sh", "kind", archives[image]); err != nil {
+				return err
+			}
+		}
+		return nil
 	case strings.HasPrefix(command, "helm "), strings.HasPrefix(command, "kubectl "):
 		_, err := w.command(ctx, "", "/bin/sh", "-c", `cd "$0" && exec `+command, w.root)
 		return err

@@ -103,7 +103,7 @@ class Suite:
             self.engine.run(f"{program} ps --all --quiet | xargs -r {program} rm --force; {program} volume ls --quiet | xargs -r {program} volume rm")
 
     def readme(self) -> None:
-        (command,) = (block.strip() for block in blocks((self.clone / "README.md").read_text(), "bash") if block.startswith("docker "))
+        (command,) = (block.strip() for block in blocks((self.clone / "README.md").read_text(), "bash") if block.startswith("docker compose "))
         log, deadline = self.clone.parent / "up.log", time.monotonic() + BUILD_SECONDS
         with log.open("wb") as sink:
             up = subprocess.Popen(
@@ -141,9 +141,13 @@ class Suite:
         expect(self.engine.run("docker ps --all --quiet; docker volume ls --quiet"), "", "the list of containers and volumes")
 
     def build_the_image(self, section: str) -> None:
-        """The command gets the base images in the way that the section describes."""
-        (command,) = commands(section)
-        self.engine.run(command + "".join(f" --build-arg {name}" for name in inputs.BASES), self.clone)
+        """The commands get the base images in the way that the section describes."""
+        in_readme = re.findall(r"^docker build .*", (self.clone / "README.md").read_text(), re.MULTILINE)
+        expect(in_readme, commands(section), "the README's list of builds")
+        for command in commands(section):
+            self.engine.run(command + "".join(f" --build-arg {name}" for name in inputs.BASES), self.clone)
+        version = self.engine.run(f"docker run --rm --read-only --network none {self.image.replace(':', '-operator:')} --version")
+        expect(version.splitlines()[-1], f"kvorum-operator {self.image.split(':')[1]}", "the operator's version")
         # In this mode, Java does not start unless it can use the cache.
         self.engine.run(f"docker run --rm --env JAVA_TOOL_OPTIONS=-XX:AOTMode=on {self.image} version")
         fields = "Entrypoint", "Cmd", "User", "Env", "ExposedPorts"
