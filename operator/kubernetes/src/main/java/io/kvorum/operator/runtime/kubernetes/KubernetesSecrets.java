@@ -9,9 +9,11 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.base.ResourceDefinitionContext;
 import io.kvorum.operator.api.TlsSpec;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.desired.MemberPod;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.desired.Services;
+import io.kvorum.operator.runtime.Owners;
 import io.kvorum.operator.runtime.SecretStore;
 import java.net.HttpURLConnection;
 import java.time.Duration;
@@ -54,7 +56,23 @@ final class KubernetesSecrets implements SecretStore {
         found.put(name, secret);
       }
     }
+    for (String name : irreplaceable(cluster)) {
+      Secret secret = found.containsKey(name) ? null : client.secrets().inNamespace(namespace).withName(name).get();
+      if (secret != null && Owners.isOwner(cluster, secret)) {
+        found.put(name, secret);
+      }
+    }
     return found;
+  }
+
+  /** The listing misses a Secret that has lost its label, and these would then be overwritten with a new CA or an empty history. */
+  private static List<String> irreplaceable(KvorumCluster cluster) {
+    String name = cluster.getMetadata().getName();
+    TlsSpec tls = cluster.getSpec().tls();
+    return MemberPod.planes(tls).stream()
+        .flatMap(plane -> MemberPod.of(tls, plane).mode() == TlsSpec.Mode.MANAGED
+            ? Stream.of(Names.authority(name, plane), Names.trustState(name, plane)) : Stream.of(Names.trustState(name, plane)))
+        .toList();
   }
 
   /** Of a cluster that had this name: its authorities and passwords are none of ours, and about to be deleted. */

@@ -35,6 +35,7 @@ import io.kvorum.operator.workload.AuthChange;
 import io.kvorum.operator.workload.Declaration;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.kvorum.operator.workload.Users;
+import io.kvorum.operator.workload.Verdict;
 import io.kvorum.operator.workload.Workload;
 import io.kvorum.operator.workload.WorkloadAction;
 import io.kvorum.operator.workload.WorkloadObservation;
@@ -167,7 +168,7 @@ public final class WorkloadRuntime implements AutoCloseable {
     Map<Workload, WorkloadObservation.Owner> found = new HashMap<>();
     planner.undecided(observed).forEach(workload -> found.put(workload, owners.of(workload)));
     WorkloadPlan plan = planner.plan(observed.withOwners(found));
-    act(plan.actions(), failures);
+    act(plan.actions(), observed, failures);
     tell(plan.refusals());
     List<String> problems = new ArrayList<>(failures);
     problems.addAll(plan.problems());
@@ -286,13 +287,18 @@ public final class WorkloadRuntime implements AutoCloseable {
     return Optional.of(certificates.clientCertificate(cluster, now.certificate().orElse(new KeyPairPem("", "")), AgentSecret.leaf(workload)));
   }
 
-  private void act(List<WorkloadAction> actions, List<String> failures) {
+  private void act(List<WorkloadAction> actions, WorkloadObservation observed, List<String> failures) {
     Set<Workload> failed = new HashSet<>();
     for (WorkloadAction action : actions) {
       if (failed.contains(action.workload())) {
         continue;
       }
       try {
+        if (removes(action) && hasUnseenPod(action.workload(), observed)) {
+          // The informer's event for that pod starts the next reconcile.
+          failed.add(action.workload());
+          continue;
+        }
         act(action);
         publish(action);
       } catch (StoreException e) {
@@ -307,6 +313,19 @@ public final class WorkloadRuntime implements AutoCloseable {
         failures.add(action.workload() + ": cannot write its Secret: " + RefusalTracker.message(e));
       }
     }
+  }
+
+  /** Whether the action would lock a running agent out for good. */
+  private static boolean removes(WorkloadAction action) {
+    return action instanceof WorkloadAction.DeleteSecret || action instanceof WorkloadAction.InStore(_, AuthChange.RemoveUser _);
+  }
+
+  /** Asks the API server, because a cache does not prove an absence. A pod that the cluster refuses must not delay a revocation. */
+  private boolean hasUnseenPod(Workload workload, WorkloadObservation observed) {
+    return client.pods().inNamespace(workload.namespace()).withLabel(Declaration.INJECT).list().getItems().stream()
+        .flatMap(pod -> Declaration.of(pod.getMetadata(), workload.namespace()).map(declaration -> seen(pod, declaration)).stream())
+        .filter(pod -> pod.workload().equals(workload) && !pod.ended() && asksUs(pod))
+        .anyMatch(pod -> !observed.pods().contains(pod) && Verdict.of(pod.declaration(), observed.injection()) instanceof Verdict.Granted);
   }
 
   private void act(WorkloadAction action) throws StoreException {

@@ -40,6 +40,7 @@ class WorkloadRuntimeIT extends ApiServerFixture {
 
   private final ModelUsers users = new ModelUsers();
   private WorkloadRuntime workloads;
+  private boolean podCacheLags;
 
   @BeforeEach
   void runningMember() {
@@ -59,10 +60,10 @@ class WorkloadRuntimeIT extends ApiServerFixture {
     return new WorkloadRuntime(installation, new FreshWorkloads(), Optional.empty(), Set.of(), new ClusterRef(namespace, "kv"), store -> users);
   }
 
-  private static final class FreshWorkloads implements WorkloadCaches {
+  private final class FreshWorkloads implements WorkloadCaches {
     @Override
     public List<Pod> agentPods() {
-      return client.pods().inAnyNamespace().withLabel(Declaration.INJECT).list().getItems();
+      return podCacheLags ? List.of() : client.pods().inAnyNamespace().withLabel(Declaration.INJECT).list().getItems();
     }
 
     @Override
@@ -327,5 +328,15 @@ class WorkloadRuntimeIT extends ApiServerFixture {
     pass();
 
     assertThat(look().problems()).anySatisfy(problem -> assertThat(problem).contains("cannot write its Secret", "immutable"));
+  }
+
+  @Test
+  void aPodThatTheCacheLacksKeepsItsUserAndItsSecret() {
+    pod(namespace, "web", Map.of());
+    look();
+    podCacheLags = true;
+    look();
+    assertThat(secret()).isNotNull();
+    assertThat(users.passwords).containsEntry(user(), text(SECRET, "password"));
   }
 }
