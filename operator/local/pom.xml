@@ -17,6 +17,10 @@
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-files</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
       <artifactId>kvorum-operator-console</artifactId>
     </dependency>
     <dependency>

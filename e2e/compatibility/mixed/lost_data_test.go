@@ -12,6 +12,7 @@ import (
 const (
 	bootstrapped = "has already been bootstrapped"
 	replaceIt    = "data is damaged; replace this member"
+	damagedState = `"data-state":"damaged"}`
 )
 
 // servingCluster returns three members that know each other's announcements.
@@ -39,12 +40,12 @@ func TestLostDataDoesNotElectAMemberThatLacksAWrite(t *testing.T) {
 		awaitLogged(t, emptied, "now serving peer/client/metrics")
 		emptied.Kill()
 		start(t, c, *server, emptied, behind)
-		awaitFailure(t, emptied, replaceIt, bootstrapped)
+		awaitFailure(t, emptied, replaceIt, bootstrapped, damagedState)
 	})
 	t.Run("as a member that joins", func(t *testing.T) {
 		wipe(t, emptied)
 		c.Joining(c.Initial())
-		refused(t, c, *server, emptied, bootstrapped)
+		refused(t, c, *server, emptied, bootstrapped, damagedState)
 	})
 	serve(t, c, *server, complete)
 	hasKey(t, behind)

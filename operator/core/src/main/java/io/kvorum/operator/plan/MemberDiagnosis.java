@@ -63,7 +63,27 @@ public final class MemberDiagnosis {
     if (member.corrupt() || member.damaged()) {
       return name + " has damaged data";
     }
+    if (member.refusesData()) {
+      return name
+          + " refuses its data directory"
+          + pod.lastTermination()
+              .filter(ended -> !ended.message().isBlank())
+              .map(ended -> " (" + lastLine(ended) + ")")
+              .orElse("")
+          + "; "
+          + refusalRemedy(member);
+    }
     return pod.ready() ? ready(situation, member) : notReady(situation, member, pod);
+  }
+
+  /** Returns the next step for a member that refuses its data directory. */
+  public static String refusalRemedy(MemberView member) {
+    String command =
+        member.voter(member.listed().isPresent())
+            ? "kvorum replace " + member.spec().clusterName()
+            : "delete kvm";
+    return "correct what its log names, or run kubectl %s %s, which keeps the volume"
+        .formatted(command, member.name());
   }
 
   private static String notReady(Situation situation, MemberView member, PodState pod) {

@@ -91,7 +91,22 @@ public record MemberView(
 
   /** It does not start, and says that its data is damaged. */
   public boolean damaged() {
-    return !podReady() && answer.isEmpty() && pod.filter(DataDamage::isReportedBy).isPresent();
+    return !podReady() && answer.isEmpty() && (dataVerdict() == DataVerdict.DAMAGED || dataVerdict() == DataVerdict.DIVERGED);
+  }
+
+  /** What it has said about its data since it last served. */
+  public DataVerdict dataVerdict() {
+    return DataVerdict.of(this);
+  }
+
+  /** Whether it has stopped because of files that may be intact, and waits for a person. */
+  public boolean refusesData() {
+    return answer.isEmpty() && !volumeLost() && dataVerdict() == DataVerdict.REFUSED;
+  }
+
+  /** Whether its volume must outlive it, whatever the retention policy says. Failing learners would leave one volume after another. */
+  public boolean mayHoldOtherData() {
+    return dataVerdict().keepsVolume() || (voter(listed.isPresent()) && !volumeLost() && DataVerdict.isHidden(this));
   }
 
   /** Its volume is of another storage class than the specification names. */

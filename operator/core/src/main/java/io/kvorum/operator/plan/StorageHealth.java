@@ -61,7 +61,7 @@ public record StorageHealth(State state, String message) {
 
   /** Whether the member reports that it has stopped replicating because its volume is full. */
   public static boolean isOutOfSpace(MemberAnswer answer) {
-    return answer.errors().stream().anyMatch(error -> error.contains("it has no disk space"));
+    return answer.capacity().filter(Capacity::exhausted).isPresent();
   }
 
   /** Whether the last status gave this state's reason. */

@@ -88,7 +88,8 @@ final class Conditions {
   /** A member's status with its conditions. */
   static KvorumMemberStatus member(Situation situation, MemberView member, KvorumMemberStatus status) {
     boolean healthy = situation.healthy(member);
-    String why = healthy ? "Serving" : member.volumeLost() ? "VolumeLost" : member.pod().isEmpty() ? "NoPod"
+    String why = healthy ? "Serving" : member.volumeLost() ? "VolumeLost"
+        : member.dataVerdict().keepsVolume() ? member.dataVerdict().reason() : member.pod().isEmpty() ? "NoPod"
         : member.podReady() ? member.answer().isPresent() ? "NoLeader" : "NoAnswer" : "NotReady";
     boolean version = status.version().equals(situation.spec().version());
     String cause = MemberDiagnosis.of(situation, member);
@@ -437,7 +438,7 @@ final class Conditions {
     boolean mending = plan.progress().reason() == Reason.RELIEVING_QUOTA || plan.progress().reason() == Reason.RESIZING_VOLUMES;
     String refused = WriteRefusal.of(situation).filter(refusal -> !mending && !refusal.reason().equals(WriteRefusal.CORRUPT)).map(WriteRefusal::message).orElse("");
     return joined(joined(refused, failedRepairs()), MemberDiagnosis.of(situation, situation.members().stream()
-        .filter(member -> MemberDiagnosis.unreachable(situation, member) || crashLoopsForMemory(member)).toList()));
+        .filter(member -> MemberDiagnosis.unreachable(situation, member) || crashLoopsForMemory(member) || (expected() && member.refusesData())).toList()));
   }
 
   /** The repairs that have failed, unless a replacement or other work is under way. */

@@ -84,6 +84,9 @@ final class NextSteps {
     if (member.corrupt() || member.damaged()) {
       return replacement(situation);
     }
+    if (member.refusesData()) {
+      return MemberDiagnosis.refusalRemedy(member);
+    }
     if (member.answer().filter(StorageHealth::isOutOfSpace).isPresent()) {
       return "raise spec.storage.size, or delete keys and compact";
     }

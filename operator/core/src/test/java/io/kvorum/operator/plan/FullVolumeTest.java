@@ -27,7 +27,8 @@ class FullVolumeTest {
   private void free(long mebibytes, boolean compacted) {
     for (int i = 0; i < 3; i++) {
       Capacity room =
-          new Capacity(1024 * MIB, (i == 1 ? mebibytes : 900) * MIB, 72 * MIB, compacted, false);
+          new Capacity(
+              1024 * MIB, (i == 1 ? mebibytes : 900) * MIB, 72 * MIB, compacted, false, false);
       scene.answer(i, answer -> Change.capacity(answer, room));
     }
   }
@@ -81,7 +82,7 @@ class FullVolumeTest {
             "kvorum: this member has stopped replicating, because it has no disk space: 30 MiB are"
                 + " free");
     scene.dead(1, "").member(1).answer =
-        Change.capacity(full, new Capacity(1024 * MIB, 30 * MIB, 72 * MIB, false, false));
+        Change.capacity(full, new Capacity(1024 * MIB, 30 * MIB, 72 * MIB, false, false, true));
 
     assertThat(condition("Ready").message())
         .isEqualTo(
@@ -116,7 +117,8 @@ class FullVolumeTest {
     scene.answer(
         0,
         answer ->
-            Change.capacity(answer, new Capacity(1L << 40, 10L << 30, 264 * MIB, false, false)));
+            Change.capacity(
+                answer, new Capacity(1L << 40, 10L << 30, 264 * MIB, false, false, false)));
     assertThat(condition("StorageHealthy").reason()).isEqualTo("EnoughSpace");
   }
 
@@ -190,7 +192,8 @@ class FullVolumeTest {
     scene.answer(
         2,
         answer ->
-            Change.capacity(answer, new Capacity(1024 * MIB, 900 * MIB, 72 * MIB, false, true)));
+            Change.capacity(
+                answer, new Capacity(1024 * MIB, 900 * MIB, 72 * MIB, false, true, false)));
     assertRefusesWrites("MemoryQuotaExceeded");
     assertThat(pass()).containsExactly(EventReason.MEMORY_QUOTA_EXCEEDED);
     assertThat(pass()).isEmpty();

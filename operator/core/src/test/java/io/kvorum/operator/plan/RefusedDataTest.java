@@ -39,12 +39,13 @@ class RefusedDataTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {
-    REFUSED,
-    "the end of a line that the kubelet has cut\",\"data-state\":\"refused\"}\nclosed",
-    "12:00\tfatal\tany words\t{\"error\": \"x\", \"data-state\": \"refused\"}",
-    FATAL + "data directory refused\",\"error\":\"do not mix the files of different members\"}"
-  })
+  @ValueSource(
+      strings = {
+        REFUSED,
+        "the end of a line that the kubelet has cut\",\"data-state\":\"refused\"}\nclosed",
+        "12:00\tfatal\tany words\t{\"error\": \"x\", \"data-state\": \"refused\"}",
+        FATAL + "data directory refused\",\"error\":\"do not mix the files of different members\"}"
+      })
   void aMemberThatRefusesItsDataWaitsForAPerson(String log) {
     Scene scene = stopped(LONG_AGO, log);
     assertThat(removes(scene)).isFalse();
@@ -75,25 +76,36 @@ class RefusedDataTest {
   void aNewMemberThatRefusesItsVolumeIsNotAbandoned() {
     Scene scene = Scene.of(2).spec("replicas", 3);
     scene.add(2, true);
-    scene.current(Steps.begin(Type.ADD_MEMBER, "c-2", "Start", Instant.parse(LONG_AGO), Duration.ofMinutes(10), "", ""));
+    scene.current(
+        Steps.begin(
+            Type.ADD_MEMBER,
+            "c-2",
+            "Start",
+            Instant.parse(LONG_AGO),
+            Duration.ofMinutes(10),
+            "",
+            ""));
     assertThat(removes(stopped(scene, 2, LONG_AGO, FATAL + "failed to start\"}"))).isTrue();
     assertThat(removes(stopped(scene, 2, LONG_AGO, REFUSED))).isFalse();
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {
-    FATAL + "any words\",\"data-state\":\"damaged\"}",
-    FATAL + "data is damaged; replace this member\"}"
-  })
+  @ValueSource(
+      strings = {
+        FATAL + "any words\",\"data-state\":\"damaged\"}",
+        FATAL + "data is damaged; replace this member\"}"
+      })
   void aDamagedMemberIsReplacedAtOnce(String log) {
     assertReleased(stopped("", log), false);
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {
-    FATAL + "any words\",\"data-state\":\"diverged\"}",
-    FATAL + "data is damaged; replace this member: the others were restored to an earlier time\"}"
-  })
+  @ValueSource(
+      strings = {
+        FATAL + "any words\",\"data-state\":\"diverged\"}",
+        FATAL
+            + "data is damaged; replace this member: the others were restored to an earlier time\"}"
+      })
   void writesThatTheOthersLackAreKept(String log) {
     assertReleased(stopped("", log), true);
   }

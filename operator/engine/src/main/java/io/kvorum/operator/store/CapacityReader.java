@@ -3,6 +3,7 @@ package io.kvorum.operator.store;
 import io.kvorum.operator.observe.StoreState.Capacity;
 import io.kvorum.protocol.v1.DataSizes;
 import io.kvorum.protocol.v1.DescribeResponse;
+import java.util.List;
 import java.util.Optional;
 
 /** Extracts a member's disk and heap capacity from its Describe response. */
@@ -10,9 +11,12 @@ final class CapacityReader {
   /** The fixed reserve of the releases that do not report theirs. */
   private static final long FORMER_RESERVE_BYTES = 192L << 20;
 
+  /** Release 0.5.0 reports a full volume only in these words. */
+  private static final String FORMER_SHORTAGE = "it has no disk space";
+
   private CapacityReader() {}
 
-  static Optional<Capacity> of(DescribeResponse member) {
+  static Optional<Capacity> of(DescribeResponse member, List<String> errors) {
     DataSizes sizes = member.getSizes();
     if (sizes.getDiskTotal() <= 0) {
       return Optional.empty();
@@ -25,6 +29,9 @@ final class CapacityReader {
             sizes.getDiskFree(),
             reserve == 0 ? FORMER_RESERVE_BYTES : reserve,
             member.getCompactRevision() >= member.getHeader().getRevision(),
-            heapQuota > 0 && sizes.getHeapData() >= heapQuota));
+            heapQuota > 0 && sizes.getHeapData() >= heapQuota,
+            sizes.hasSpaceExhausted()
+                ? sizes.getSpaceExhausted()
+                : errors.stream().anyMatch(error -> error.contains(FORMER_SHORTAGE))));
   }
 }

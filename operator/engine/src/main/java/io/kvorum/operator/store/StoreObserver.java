@@ -141,7 +141,7 @@ final class StoreObserver {
             described.getCertificatesList().stream().map(one -> one.getRole() + ":" + one.getSha256()).collect(Collectors.toSet()),
             List.copyOf(status.getErrorsList()),
             reading(described.getClockMillis(), asked, answered),
-            CapacityReader.of(described),
+            CapacityReader.of(described, status.getErrorsList()),
             RepairReader.of(described.getRepairs()),
             described.getFeatureLevel());
     return new Answer(

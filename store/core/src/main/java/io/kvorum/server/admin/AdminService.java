@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** kvorum.v1.Admin. Its calls read files, away from the event loops. */
@@ -27,17 +28,19 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   private final Reloader reloader;
   private final Supplier<StandbyStatus> standby;
   private final Supplier<Repairs> repairs;
+  private final BooleanSupplier spaceExhausted;
   private final Executor workers;
 
   /**
    * @param workers where files are read; bounded, a refusal is answered with TOO_MANY_REQUESTS
    */
-  public AdminService(Kernel kernel, Description description, Reloader reloader, Supplier<StandbyStatus> standby, Supplier<Repairs> repairs, Executor workers) {
+  public AdminService(Kernel kernel, Description description, Reloader reloader, Supplier<StandbyStatus> standby, Supplier<Repairs> repairs, BooleanSupplier spaceExhausted, Executor workers) {
     this.kernel = kernel;
     this.description = description;
     this.reloader = reloader;
     this.standby = standby;
     this.repairs = repairs;
+    this.spaceExhausted = spaceExhausted;
     this.workers = workers;
   }
 
@@ -48,7 +51,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         () -> {
           DescribeResponse answer;
           try {
-            answer = description.now().addAllRestartPending(reloader.waiting()).setStandby(standby.get()).setRepairs(repairs.get()).build();
+            DescribeResponse.Builder now = description.now();
+            now.getSizesBuilder().setSpaceExhausted(spaceExhausted.getAsBoolean());
+            answer = now.addAllRestartPending(reloader.waiting()).setStandby(standby.get()).setRepairs(repairs.get()).build();
           } catch (IOException e) {
             observer.onError(Status.INTERNAL.withDescription("cannot read the data directory: " + e.getMessage()).asRuntimeException());
             return;

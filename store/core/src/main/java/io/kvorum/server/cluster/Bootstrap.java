@@ -93,7 +93,7 @@ public final class Bootstrap {
 
   private static void requireUnstarted(long self, MembersResponse cluster) throws BootstrapException {
     if (cluster.getMembersList().stream().anyMatch(m -> m.getId() == self && m.getClientUrlsCount() > 0)) {
-      throw new BootstrapException(alreadyBootstrapped(self));
+      throw new BootstrapException.DataLost(alreadyBootstrapped(self));
     }
   }
 

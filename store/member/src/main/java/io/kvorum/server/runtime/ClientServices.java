@@ -194,6 +194,7 @@ final class ClientServices {
         reloader,
         shared.standby::status,
         own.repairs::report,
+        () -> own.space.reason().isPresent(),
         member.threads().readers());
   }
 

@@ -46,6 +46,8 @@ final class GenesisLoader {
     try {
       Genesis known = file.read();
       return known == null ? create() : confirm(known);
+    } catch (BootstrapException.DataLost lost) {
+      throw new StartException(StartException.DAMAGED, lost.getMessage());
     } catch (BootstrapException refused) {
       throw new StartException("failed to start", refused.getMessage());
     } catch (InterruptedException stopped) {

@@ -4,6 +4,11 @@ package io.kvorum.server.runtime;
 public final class StartException extends Exception {
   private static final long serialVersionUID = 1L;
 
+  /** Operators before 0.6.0 recognize damage by these words. */
+  public static final String DAMAGED = "data is damaged; replace this member";
+
+  public static final String REFUSED = "data directory refused";
+
   private final String event;
 
   /**
@@ -17,5 +22,13 @@ public final class StartException extends Exception {
 
   public String event() {
     return event;
+  }
+
+  DataState dataState() {
+    return switch (event) {
+      case DAMAGED -> DataState.DAMAGED;
+      case REFUSED -> DataState.REFUSED;
+      default -> DataState.UNKNOWN;
+    };
   }
 }

@@ -1,5 +1,6 @@
 package io.kvorum.raft.core;
 
+import io.kvorum.raft.DivergedLogException;
 import io.kvorum.raft.LostEntriesException;
 import io.kvorum.raft.Message;
 import io.kvorum.raft.SnapshotMeta;
@@ -83,7 +84,7 @@ final class Follower {
     long index = m.index() + committed;
     long term = committed == 0 ? m.logTerm() : m.entries().get(committed - 1).term();
     if (index >= log.firstIndex() && !log.matches(index, term)) {
-      throw new IllegalStateException(
+      throw new DivergedLogException(
           "data is damaged; replace this member: it has committed entry " + index + " of term " + log.term(index) + ", but the leader's entry is of term " + term
               + ", so the other members were restored to an earlier time");
     }

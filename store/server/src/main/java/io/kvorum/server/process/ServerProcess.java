@@ -4,6 +4,7 @@ import io.kvorum.server.base.HeapTrimmer;
 import io.kvorum.server.config.CurrentConfig;
 import io.kvorum.server.front.NotifySocket;
 import io.kvorum.server.logging.Log;
+import io.kvorum.server.runtime.DataState;
 import io.kvorum.server.runtime.Server;
 import io.kvorum.server.runtime.StartException;
 import io.kvorum.server.runtime.StoreDamagedException;
@@ -67,7 +68,7 @@ public class ServerProcess {
       restarts.removeIf(time -> now - time > RESTARTS_PERIOD.toNanos());
       restarts.add(now);
       if (restarts.size() > RESTARTS_MAX) {
-        LOG.fatal("data is damaged; replace this member", "error", damage.getMessage() + "; its repair has failed " + RESTARTS_MAX + " times");
+        fatal(StartException.DAMAGED, damage.getMessage() + "; its repair has failed " + RESTARTS_MAX + " times", DataState.DAMAGED);
         break;
       }
       reason = serve(config, signalled, Optional.of(damage));
@@ -113,11 +114,11 @@ public class ServerProcess {
       server.serving().thenRun(() -> Thread.ofPlatform().daemon().name("notify").start(() -> notifyServiceManager(System.getenv("NOTIFY_SOCKET"))));
       server.failure().thenAccept(cause -> end.complete(ended(server, cause)));
     } catch (StartException refused) {
-      LOG.fatal(refused.event(), "error", refused.getMessage());
+      fatal(refused.event(), refused.getMessage(), DataState.of(refused));
       end.complete(new End.Failed(refused));
     } catch (Exception | LinkageError unexpected) {
       LOG.error("failed to start", unexpected);
-      LOG.fatal("failed to start", "error", String.valueOf(unexpected.getMessage()));
+      fatal("failed to start", unexpected.getMessage(), DataState.of(unexpected));
       end.complete(new End.Failed(unexpected));
     }
   }
@@ -155,12 +156,16 @@ public class ServerProcess {
       return new End.Failed(cause);
     }
     if (cause instanceof StartException refused) {
-      LOG.fatal(refused.event(), "error", refused.getMessage());
+      fatal(refused.event(), refused.getMessage(), DataState.of(refused));
       return new End.Failed(refused);
     }
     LOG.error("this member cannot continue and stops", cause);
-    LOG.fatal("this member cannot continue and stops", "error", String.valueOf(cause.getMessage()));
+    fatal("this member cannot continue and stops", cause.getMessage(), DataState.of(cause));
     return new End.Failed(cause);
+  }
+
+  private static void fatal(String event, String error, DataState data) {
+    LOG.fatal(event, "error", String.valueOf(error), DataState.FIELD, data.value());
   }
 
   /** Returns whether the member has closed in time. */

@@ -4,9 +4,13 @@ import io.kvorum.mvcc.StoreCorruptException;
 import io.kvorum.raft.log.LogCorruptException;
 import io.kvorum.server.backup.InputAdvice;
 import io.kvorum.server.base.WorkProgress.Activity;
+import io.kvorum.server.runtime.DataDirectory;
+import io.kvorum.server.runtime.DataState;
 import io.kvorum.server.runtime.ProgressPorts;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +34,9 @@ public final class InspectCommand implements Callable<Integer> {
       description = "the WAL directory, if it was moved after the member stopped")
   private Path walDirectory;
 
-  @Option(names = "--json", description = "has no effect; the output is always JSON")
+  @Option(
+      names = "--json",
+      description = "end an error with its data-state as JSON, like all other output")
   private boolean json;
 
   @Option(
@@ -49,6 +55,26 @@ public final class InspectCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
+    try {
+      return inspect();
+    } catch (IOException | DataDirectory.RefusedException failure) {
+      if (!json) {
+        throw failure;
+      }
+      String field = "{\"%s\":\"%s\"}".formatted(DataState.FIELD, state(failure).value());
+      throw new IOException(failure.getMessage() + " " + field, failure);
+    }
+  }
+
+  private DataState state(Exception failure) {
+    // Unlike a negated exists, notExists is false if the file system fails.
+    boolean absent = Files.notExists(dataDirectory.resolve("member"), LinkOption.NOFOLLOW_LINKS);
+    return absent || failure instanceof DamagedDataException
+        ? DataState.DAMAGED
+        : DataState.of(failure);
+  }
+
+  private int inspect() throws IOException, DataDirectory.RefusedException {
     Optional<String> wrong =
         new InputAdvice(InputAdvice.Wanted.DATA_DIRECTORY, List.of()).about(dataDirectory);
     if (wrong.isPresent()) {
@@ -57,13 +83,12 @@ public final class InspectCommand implements Callable<Integer> {
     try (ProgressPorts ports = ProgressPorts.ofCommand(Activity.INSPECTING, environment)) {
       return new DataReport(dataDirectory, walDirectory, out).inspect(ports.progress());
     } catch (StoreCorruptException | LogCorruptException | DamagedDataException damaged) {
-      // The operator tells damage from other failures by these words.
-      throw new IOException(
+      // Operators before 0.6.0 recognize damage by these words.
+      throw new DamagedDataException(
           "data is damaged; replace this member: "
               + damaged.getMessage()
               + "; if another member has intact data, start both first, so that this one can repair"
-              + " itself; if this is the last copy, save it with kvorum export --skip-damaged",
-          damaged);
+              + " itself; if this is the last copy, save it with kvorum export --skip-damaged");
     }
   }
 }

@@ -87,13 +87,13 @@ class DataReportTest {
   void inspect_calls_damage_by_the_words_that_the_operator_knows() throws Exception {
     write(null, 1, List.of(entry(1), entry(2)));
     InspectCommand inspect = new InspectCommand(new PrintStream(new ByteArrayOutputStream()), Map.of());
-    new CommandLine(inspect).parseArgs(root().toString());
+    new CommandLine(inspect).parseArgs(root().toString(), "--json");
     assertThat(inspect.call()).isZero();
     try (DataDirectory running = DataDirectory.open(root(), null)) {
       assertThatThrownBy(inspect::call).hasMessageContaining("in use").hasMessageNotContaining("damaged");
       Files.write(running.store().resolve("MANIFEST"), new byte[100]);
     }
-    assertThatThrownBy(inspect::call).hasMessageStartingWith("data is damaged; replace this member");
+    assertThatThrownBy(inspect::call).hasMessageStartingWith("data is damaged; replace this member").hasMessageEndingWith("{\"data-state\":\"damaged\"}");
   }
 
   @Test

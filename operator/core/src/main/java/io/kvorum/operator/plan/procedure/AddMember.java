@@ -144,7 +144,8 @@ public final class AddMember implements Procedure {
     if (isOverdueMove(situation, action) && member.pod().filter(pod -> !pod.node().isEmpty()).isEmpty()) {
       return Optional.of("it got no place on a node that would improve the spread: " + member.pod().map(PodState::waitingReason).orElse(action.outcome()));
     }
-    boolean late = MemberProgress.isLate(situation, action);
+    // Each further attempt would leave another refused volume behind.
+    boolean late = MemberProgress.isLate(situation, action) && !member.refusesData();
     return faultOf(situation, member).or(() -> late ? Optional.of("it did not catch up with the leader before the deadline") : Optional.empty());
   }
 
@@ -171,7 +172,7 @@ public final class AddMember implements Procedure {
 
   /** A learner that runs may be copying a large database, and one that waits for a node or an image would not be helped by another volume. */
   private static boolean isDown(MemberView member) {
-    boolean crashes = member.pod().filter(pod -> !pod.started() && pod.lastTermination().isPresent()).isPresent();
+    boolean crashes = !member.refusesData() && member.pod().filter(pod -> !pod.started() && pod.lastTermination().isPresent()).isPresent();
     return !member.podReady() && !member.status().unhealthySince().isEmpty() && (member.unreachable() || crashes);
   }
 

@@ -224,7 +224,7 @@ public final class RecoverQuorum implements Procedure {
     if (other.isPresent()) {
       draft.phase(other.get().name(), Phase.REMOVING);
       draft.current(Steps.issue(action));
-      draft.act(new Action.ReleaseMember(other.get().name(), VolumeHealth.mayBeLastCopy(situation, other.get())));
+      draft.act(new Action.ReleaseMember(other.get().name(), other.get().mayHoldOtherData() || VolumeHealth.mayBeLastCopy(situation, other.get())));
       return;
     }
     draft.memory().recovered(action.operation());

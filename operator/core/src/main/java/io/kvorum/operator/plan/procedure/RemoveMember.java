@@ -46,7 +46,8 @@ public final class RemoveMember implements Procedure {
   private static final Duration POD_STOPS = Duration.ofSeconds(30);
 
   /** Begins; the caller has asked the guards. */
-  public static void begin(Situation situation, Draft draft, MemberView member, String operation, Cause cause, boolean keepVolume) {
+  public static void begin(Situation situation, Draft draft, MemberView member, String operation, Cause cause, boolean wantsVolume) {
+    boolean keepVolume = wantsVolume || member.mayHoldOtherData();
     Duration bound = Duration.ofSeconds(situation.spec().update().progressDeadlineSeconds());
     String reason = Api.word(cause) + (keepVolume ? ", volume kept" : "");
     CurrentAction action = CurrentActionBuilder.builder(Steps.begin(Type.REMOVE_MEMBER, member.name(), TRANSFER, situation.at(), bound, operation, reason))
@@ -122,7 +123,7 @@ public final class RemoveMember implements Procedure {
       }
       return;
     }
-    boolean keep = action.keepVolume() || (action.cause() != Cause.ABANDONED && VolumeHealth.mayBeLastCopy(situation, member))
+    boolean keep = action.keepVolume() || member.mayHoldOtherData() || (action.cause() != Cause.ABANDONED && VolumeHealth.mayBeLastCopy(situation, member))
         || (situation.spec().storage().retention().whenRemoved() == Policy.RETAIN && action.cause() != Cause.ABANDONED);
     draft.current(Steps.issue(at(action, RELEASE, situation)));
     draft.act(new Action.ReleaseMember(member.name(), keep));

@@ -178,7 +178,7 @@ public final class RestoreInPlace implements Procedure {
     if (other.isPresent()) {
       draft.phase(other.get().name(), Phase.REMOVING);
       draft.current(Steps.issue(action));
-      draft.act(new Action.ReleaseMember(other.get().name(), other.get().name().equals(kept)));
+      draft.act(new Action.ReleaseMember(other.get().name(), other.get().name().equals(kept) || other.get().mayHoldOtherData()));
       return;
     }
     draft.memory().recovered(action.operation());

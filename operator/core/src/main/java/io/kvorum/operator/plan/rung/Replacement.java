@@ -31,6 +31,7 @@ import java.util.Set;
  * repeat (see {@link MemberRepairs}).
  *
  * <p>A new volume does not help a pod that fails because of its template, so such a member stays.
+ * So does one that refuses its data directory, because a person can undo that mistake.
  */
 final class Replacement implements Rung {
   private static final Set<String> TEMPLATE_FAULTS =
@@ -84,6 +85,9 @@ final class Replacement implements Rung {
             >= 0) {
       return Optional.of(
           new Need(Cause.VOLUME_LOST, "it does not serve, and its volume is being deleted"));
+    }
+    if (voter.refusesData() && !voter.unreachable()) {
+      return Optional.empty();
     }
     if (voter.damaged()) {
       return Optional.of(new Need(Cause.CORRUPT, "its data is damaged"));

@@ -15,7 +15,7 @@ import io.kvorum.operator.desired.MemberPod;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.observe.Observation.DataReport;
 import io.kvorum.operator.observe.Observation.PodState;
-import io.kvorum.operator.plan.DataDamage;
+import io.kvorum.operator.plan.DataVerdict;
 import io.kvorum.operator.runtime.Owners;
 import io.kvorum.operator.runtime.RefusedException;
 import java.time.Clock;
@@ -125,7 +125,7 @@ final class Inspections {
 
   private Optional<DataReport> damage(PodState pod) {
     if (pod.lastTermination()
-        .filter(ended -> DataDamage.isFoundByInspection(ended.message()))
+        .filter(ended -> DataVerdict.inspectionFoundDamage(ended.message()))
         .isPresent()) {
       return Optional.of(new DataReport(pod.member(), clock.instant(), false, 0, 0, 0));
     }

@@ -1,9 +1,11 @@
 package io.kvorum.operator.runtime.local;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.kvorum.files.CheckedFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -34,8 +36,11 @@ final class Claims {
 
   List<Claim> all() throws IOException {
     List<Claim> claims = new ArrayList<>();
-    try (Stream<Path> entries = Files.list(folder)) {
-      for (Path entry : entries.filter(path -> Files.exists(path.resolve(FILE))).sorted().toList()) {
+    if (!CheckedFiles.isDirectory(folder)) {
+      throw new NoSuchFileException(folder.toString());
+    }
+    for (Path entry : CheckedFiles.list(folder)) {
+      if (CheckedFiles.exists(entry.resolve(FILE))) {
         Asked asked = JSON.readValue(StateFile.read(entry.resolve(FILE)), Asked.class);
         claims.add(new Claim(entry.getFileName().toString(), asked.uid(), asked.bytes(), isLost(entry.getFileName().toString())));
       }
@@ -46,7 +51,7 @@ final class Claims {
   /** Makes a claim with an empty volume; one that is there stays as it is, also when its volume is lost. */
   void create(String member, long bytes) throws IOException {
     Path claim = folder.resolve(member);
-    if (Files.exists(claim.resolve(FILE))) {
+    if (CheckedFiles.exists(claim.resolve(FILE))) {
       return;
     }
     Files.createDirectories(claim.resolve(DATA));
@@ -64,10 +69,11 @@ final class Claims {
   /** Ends a claim: its volume is deleted, or moved out of every later member's reach under the old member's id. */
   void end(String member, boolean keep, String memberId) throws IOException {
     Path claim = folder.resolve(member);
-    if (!Files.exists(claim)) {
+    if (!CheckedFiles.exists(claim)) {
       return;
     }
-    if (keep) {
+    // Without its record the volume has counted as lost, although its data may be intact.
+    if (keep || (!CheckedFiles.exists(claim.resolve(FILE)) && !isLost(member))) {
       Files.createDirectories(retained);
       Files.move(claim, retained.resolve(member + (memberId.isEmpty() ? "" : "-" + memberId)), StandardCopyOption.ATOMIC_MOVE);
     } else {
@@ -76,18 +82,18 @@ final class Claims {
   }
 
   /** Whether a member's volume is not there. */
-  boolean isLost(String member) {
-    return !Files.isDirectory(folder.resolve(member).resolve(DATA));
+  boolean isLost(String member) throws IOException {
+    return !CheckedFiles.isDirectory(folder.resolve(member).resolve(DATA));
   }
 
-  boolean isCopied(String member) {
-    return Files.exists(retained.resolve(member + COPY));
+  boolean isCopied(String member) throws IOException {
+    return CheckedFiles.exists(retained.resolve(member + COPY));
   }
 
   /** Keeps a copy of a volume whose process is not running, for its owner alone: the volume's own folder may be open to others, and only one below it closed. A copy that is there is not made again; a half-made one is replaced. */
   void copy(String member) throws IOException {
     Path target = retained.resolve(member + COPY);
-    if (Files.exists(target)) {
+    if (CheckedFiles.exists(target)) {
       return;
     }
     Path half = retained.resolve(member + COPY + ".partial");
@@ -97,7 +103,7 @@ final class Claims {
     try (Stream<Path> all = Files.walk(source)) {
       for (Path path : all.toList()) {
         Path to = half.resolve(source.relativize(path).toString());
-        if (Files.isDirectory(path)) {
+        if (CheckedFiles.isDirectory(path)) {
           Files.createDirectory(to, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         } else {
           Files.copy(path, to);
@@ -113,7 +119,7 @@ final class Claims {
   }
 
   static void deleteAll(Path root) throws IOException {
-    if (!Files.exists(root)) {
+    if (!CheckedFiles.exists(root)) {
       return;
     }
     try (Stream<Path> all = Files.walk(root)) {

@@ -2,9 +2,9 @@ package io.kvorum.operator.runtime.local;
 
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.operator.observe.Observation.DataReport;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -23,7 +23,7 @@ final class DataReports {
 
   DataReports(Path file) throws IOException {
     this.file = file;
-    this.reports = Files.exists(file) ? new TreeMap<>(JSON.readValue(StateFile.read(file), new TypeReference<Map<String, Stored>>() {})) : new TreeMap<>();
+    this.reports = CheckedFiles.exists(file) ? new TreeMap<>(JSON.readValue(StateFile.read(file), new TypeReference<Map<String, Stored>>() {})) : new TreeMap<>();
   }
 
   List<DataReport> all() {

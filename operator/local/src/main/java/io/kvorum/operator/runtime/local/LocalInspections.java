@@ -3,7 +3,7 @@ package io.kvorum.operator.runtime.local;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kvorum.operator.observe.Observation.DataReport;
-import io.kvorum.operator.plan.DataDamage;
+import io.kvorum.operator.plan.DataVerdict;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -56,7 +56,7 @@ final class LocalInspections {
           found.path("revision").asLong());
     }
     String error = new String(ended.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
-    if (!DataDamage.isFoundByInspection(error)) {
+    if (!DataVerdict.inspectionFoundDamage(error)) {
       throw new IOException(
           "kvorum inspect ended with exit code " + ended.exitValue() + ": " + error.strip());
     }

@@ -119,7 +119,8 @@ public final class LocalRuntime implements ClusterRuntime {
     return new Observation.PodState(
         record.member(), record.uid(), Instant.ofEpochMilli(record.createdMillis()), record.templateHash(), record.version(),
         alive && readiness.isReady(places.healthUrl(state.slot(record.member()))), alive, record.terminatingMillis() > 0, NODE, waiting, record.restarts(),
-        record.servesClients());
+        record.servesClients(), false, waiting,
+        alive || record.restarts() == 0 ? Optional.empty() : MemberExits.refusal(places.log(record.member()), record.failedMillis()), 0);
   }
 
   private Observation.Facts facts(KvorumCluster cluster) {

@@ -4,6 +4,7 @@ import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.desired.Names;
@@ -43,7 +44,7 @@ final class LocalSecrets implements SecretStore {
   }
 
   private static Path privately(Path folder) throws IOException {
-    if (!Files.isDirectory(folder)) {
+    if (!CheckedFiles.isDirectory(folder)) {
       Files.createDirectories(folder.getParent());
       Files.createDirectory(folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(OWNER)));
     }
@@ -55,7 +56,7 @@ final class LocalSecrets implements SecretStore {
     Map<String, Secret> all = new TreeMap<>();
     try {
       for (StandbySource.SecretFile file : StandbySource.files(cluster.getSpec())) {
-        if (Files.isRegularFile(given(file))) {
+        if (CheckedFiles.isRegularFile(given(file))) {
           all.computeIfAbsent(file.secret(), name -> new SecretBuilder().withNewMetadata().withName(name).endMetadata().withData(new TreeMap<>()).build())
               .getData().put(file.key(), Base64.getEncoder().encodeToString(text(file).getBytes(StandardCharsets.UTF_8)));
         }
@@ -81,7 +82,7 @@ final class LocalSecrets implements SecretStore {
   /** The files with which a member reaches the source of a standby; idempotent. */
   void unpackStandby(String member, KvorumClusterSpec spec) throws IOException {
     for (StandbySource.SecretFile file : StandbySource.files(spec)) {
-      if (Files.isRegularFile(given(file))) {
+      if (CheckedFiles.isRegularFile(given(file))) {
         replace(Files.createDirectories(folder.resolve(member).resolve(StandbySource.DIRECTORY)).resolve(file.key()), text(file));
       }
     }
@@ -104,7 +105,7 @@ final class LocalSecrets implements SecretStore {
   public String publishedCas(KvorumCluster cluster) {
     Path file = folder.resolve(Secrets.AUTHORITY);
     try {
-      return Files.exists(file) ? StateFile.read(file) : "";
+      return CheckedFiles.exists(file) ? StateFile.read(file) : "";
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -140,7 +141,7 @@ final class LocalSecrets implements SecretStore {
   }
 
   private static void replace(Path file, String text) throws IOException {
-    if (!Files.exists(file) || !StateFile.read(file).equals(text)) {
+    if (!CheckedFiles.exists(file) || !StateFile.read(file).equals(text)) {
       Processes.replace(file, text);
     }
   }
@@ -152,7 +153,7 @@ final class LocalSecrets implements SecretStore {
       files.delete(name);
       secrets.remove(name);
     }
-    if (Files.exists(folder.resolve(member))) {
+    if (CheckedFiles.exists(folder.resolve(member))) {
       Claims.deleteAll(folder.resolve(member));
     }
   }

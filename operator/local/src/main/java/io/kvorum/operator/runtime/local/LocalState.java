@@ -3,6 +3,7 @@ package io.kvorum.operator.runtime.local;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.api.KvorumMember;
 import io.kvorum.operator.api.KvorumMemberSpec;
@@ -48,7 +49,7 @@ final class LocalState {
     Files.createDirectories(root.resolve("config"));
     Files.createDirectories(root.resolve("logs"));
     Path file = root.resolve("slots.json");
-    this.slots = Files.exists(file) ? new TreeMap<>(JSON.readValue(StateFile.read(file), new TypeReference<Map<String, Integer>>() {})) : new TreeMap<>();
+    this.slots = CheckedFiles.exists(file) ? new TreeMap<>(JSON.readValue(StateFile.read(file), new TypeReference<Map<String, Integer>>() {})) : new TreeMap<>();
   }
 
   /**
@@ -61,6 +62,9 @@ final class LocalState {
     ObjectFiles<KvorumCluster> clusters = new ObjectFiles<>(root.resolve(CLUSTER), KvorumCluster.class);
     KvorumCluster known = clusters.all().stream().findFirst().orElse(null);
     if (known == null) {
+      if (!CheckedFiles.list(root.resolve("claims")).isEmpty()) {
+        throw new IOException(root + " holds the data of members in claims/, but no cluster in cluster/; put the missing files back, or use another directory");
+      }
       known = new KvorumCluster();
       known.setMetadata(
           new ObjectMetaBuilder().withName(wanted.getMetadata().getName()).withUid(UUID.randomUUID().toString()).withGeneration(1L)
@@ -80,7 +84,7 @@ final class LocalState {
   /** Returns the cluster in a directory, and creates nothing. */
   static Optional<KvorumCluster> stored(Path root) throws IOException {
     Path directory = root.resolve(CLUSTER);
-    return Files.isDirectory(directory) ? new ObjectFiles<>(directory, KvorumCluster.class).all().stream().findFirst() : Optional.empty();
+    return CheckedFiles.isDirectory(directory) ? new ObjectFiles<>(directory, KvorumCluster.class).all().stream().findFirst() : Optional.empty();
   }
 
   KvorumCluster cluster() {
@@ -167,7 +171,7 @@ final class LocalState {
   /** Password of root, made at the first use, readable by this user alone. */
   String rootPassword() throws IOException {
     Path file = root.resolve("root-password");
-    if (!Files.exists(file)) {
+    if (!CheckedFiles.exists(file)) {
       byte[] random = new byte[PASSWORD_BYTES];
       new SecureRandom().nextBytes(random);
       Path temporary = root.resolve("root-password.tmp");

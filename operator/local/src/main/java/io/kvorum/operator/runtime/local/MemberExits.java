@@ -3,11 +3,14 @@ package io.kvorum.operator.runtime.local;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kvorum.operator.event.FatalLine;
+import io.kvorum.operator.observe.Observation.Termination;
+import io.kvorum.operator.plan.DataVerdict;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -18,6 +21,7 @@ import java.util.Optional;
 /** Notices members that have exited by themselves, and finds the reason in their logs. */
 final class MemberExits {
   private static final int TAIL_BYTES = 64 << 10;
+  private static final int TERMINATION_BYTES = 4 << 10;
   private static final int REASON_CHARS_MAX = 600;
 
   /** A JVM that cannot start prints three lines, of which the first has the cause. */
@@ -58,6 +62,17 @@ final class MemberExits {
 
   private Seen now(ProcessRecord process) {
     return new Seen(process.restarts(), places.log(process.member()).toFile().length());
+  }
+
+  /**
+   * Returns the end of a stopped member's log as a kubelet would, if it says to keep the volume.
+   * The log spans several processes, so it must never be the reason for a deletion.
+   */
+  static Optional<Termination> refusal(Path log, long exitMillis) {
+    String end = tail(log, Math.max(0, log.toFile().length() - TERMINATION_BYTES)).strip();
+    return DataVerdict.inLog(end)
+        .filter(DataVerdict::keepsVolume)
+        .map(_ -> new Termination("Error", 1, end, Instant.ofEpochMilli(exitMillis)));
   }
 
   static String tail(Path log, long from) {

@@ -2,6 +2,7 @@ package io.kvorum.operator.runtime.local;
 
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.files.CheckedFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,7 +29,7 @@ final class ObjectFiles<T extends HasMetadata> {
 
   Optional<T> get(String name) throws IOException {
     Path file = folder.resolve(name + SUFFIX);
-    return Files.exists(file) ? Optional.of(Serialization.unmarshal(StateFile.read(file), kind)) : Optional.empty();
+    return CheckedFiles.exists(file) ? Optional.of(Serialization.unmarshal(StateFile.read(file), kind)) : Optional.empty();
   }
 
   List<T> all() throws IOException {

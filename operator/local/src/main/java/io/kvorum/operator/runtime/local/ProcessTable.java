@@ -2,8 +2,8 @@ package io.kvorum.operator.runtime.local;
 
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.kvorum.files.CheckedFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -42,7 +42,7 @@ final class ProcessTable {
     this.processes = processes;
     this.launch = launch;
     this.clock = clock;
-    this.records = Files.exists(file) ? new TreeMap<>(JSON.readValue(StateFile.read(file), new TypeReference<Map<String, ProcessRecord>>() {})) : new TreeMap<>();
+    this.records = CheckedFiles.exists(file) ? new TreeMap<>(JSON.readValue(StateFile.read(file), new TypeReference<Map<String, ProcessRecord>>() {})) : new TreeMap<>();
   }
 
   Collection<ProcessRecord> all() {

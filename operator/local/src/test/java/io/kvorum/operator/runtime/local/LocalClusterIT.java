@@ -208,6 +208,22 @@ class LocalClusterIT {
     assertThat(lab.kv().get("kept")).isEqualTo("yes");
   }
 
+  @Test
+  void a_member_that_refuses_its_directory_keeps_it_until_the_mistake_is_undone() throws Exception {
+    lab.healing("{recreateAfter: 1h, replaceAfter: 2h}");
+    lab.want(3, List.of());
+    lab.until("three voters", status -> isReady(status, 3));
+
+    Path marker = lab.kill("lab-1").resolve("member/kvorum");
+    byte[] own = Files.readAllBytes(marker);
+    Files.write(marker, Files.readAllBytes(Path.of(marker.toString().replace("lab-1", "lab-2"))));
+    lab.until("the refusal", status -> status.condition("OperatorAttention").orElseThrow().message().contains("lab-1 refuses its data directory"));
+
+    Files.write(marker, own);
+    lab.until("three voters again", status -> isReady(status, 3));
+    assertThat(lab.memberNames()).containsExactly("lab-0", "lab-1", "lab-2");
+  }
+
   private void damageWal(String member) throws Exception {
     try (Stream<Path> files = Files.list(lab.kill(member).resolve("member/log"))) {
       for (Path file : files.filter(one -> one.toString().endsWith(".log")).toList()) {

@@ -30,6 +30,10 @@ class LocalInspectionsTest {
   void onlyTheCommandsOwnVerdictBecomesAReport() throws IOException {
     assertThat(readable("exit 137")).isEmpty();
     assertThat(inspections.problems().get("m")).contains("exit code 137");
+    String failure = "echo '%s {\"data-state\":\"%s\"}' >&2; exit 1";
+    assertThat(readable(failure.formatted("the log is damaged", "unknown"))).isEmpty();
+    assertThat(readable("echo do not mix the files of different members >&2; exit 1")).isEmpty();
+    assertThat(readable(failure.formatted("any words", "damaged"))).contains(false);
     assertThat(readable("echo the log is damaged >&2; exit 1")).contains(false);
     assertThat(readable("echo '{\"last_index\": 3}'")).contains(true);
     assertThat(inspections.problems()).isEmpty();
