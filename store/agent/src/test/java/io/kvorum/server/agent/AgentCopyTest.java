@@ -245,4 +245,15 @@ class AgentCopyTest {
       }
     }
   }
+
+  @Test
+  void a_start_deletes_only_the_copies_of_an_earlier_agent() throws Exception {
+    Path left = Files.createDirectories(temp.resolve("copy/copy-7"));
+    Path foreign = Files.createDirectories(temp.resolve("copy/copy-of-my-notes"));
+    try (LoneMember member = new LoneMember(temp.resolve("m0"));
+        TestAgent _ = new TestAgent("--endpoints=" + member.url, "--mirror=a/", "--data-dir=" + temp.resolve("copy"))) {
+      assertThat(left).doesNotExist();
+      assertThat(foreign).exists();
+    }
+  }
 }

@@ -269,7 +269,7 @@ class RestartDuringOutageTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"endpoints", "user", "prefixes"})
-  void theFilesOfOtherSettingsAreDeleted(String other) throws Exception {
+  void theFilesOfOtherSettingsAreKeptButNotServed(String other) throws Exception {
     saveOneInstance();
     String[] flags =
         switch (other) {
@@ -280,15 +280,21 @@ class RestartDuringOutageTest {
     try (LogCapture log = new LogCapture(SavedState.class);
         TestAgent agent = agent(flags)) {
       assertThat(log.await(2)).hasSize(2).allMatch(line -> line.contains("for other endpoints"));
-      assertServesNothing(agent);
+      assertRefusesReads(agent);
     }
+    assertThat(temp.resolve("agent/saved-copy")).exists();
+    assertThat(temp.resolve("agent/saved-dns")).exists();
   }
 
-  private void assertServesNothing(TestAgent agent) throws Exception {
+  private void assertRefusesReads(TestAgent agent) throws Exception {
     assertThatThrownBy(() -> read(agent)).isInstanceOf(StatusRuntimeException.class);
     assertThat(readiness(agent)).isEqualTo(503);
     assertThatThrownBy(() -> read(agent)).isInstanceOf(StatusRuntimeException.class);
     assertThat(addresses(agent.dns(), "web")).isEqualTo(DnsLookups.FAILED);
+  }
+
+  private void assertServesNothing(TestAgent agent) throws Exception {
+    assertRefusesReads(agent);
     assertThat(temp.resolve("agent")).isDirectoryNotContaining("glob:**/saved-*");
   }
 

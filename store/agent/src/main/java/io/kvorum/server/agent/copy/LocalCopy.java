@@ -150,7 +150,7 @@ public final class LocalCopy implements MetricSource, AutoCloseable {
   public void start() throws IOException {
     Files.createDirectories(settings.directory());
     try (Stream<Path> left = Files.list(settings.directory())) {
-      left.filter(file -> file.getFileName().toString().startsWith("copy-")).forEach(CopyContent::delete);
+      left.filter(file -> file.getFileName().toString().matches("copy-[0-9]+")).forEach(CopyContent::delete);
     }
     hub.start();
     history.onChange(this::historyChanged);

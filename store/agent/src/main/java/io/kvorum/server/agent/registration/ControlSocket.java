@@ -3,6 +3,7 @@ package io.kvorum.server.agent.registration;
 import io.kvorum.client.registration.Reason;
 import io.kvorum.server.logging.Log;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
@@ -74,7 +75,7 @@ public final class ControlSocket implements AutoCloseable {
     }
     try (SocketChannel other = SocketChannel.open(StandardProtocolFamily.UNIX)) {
       other.connect(UnixDomainSocketAddress.of(path));
-    } catch (IOException nobody) {
+    } catch (ConnectException nobody) {
       Files.delete(path);
       return;
     }

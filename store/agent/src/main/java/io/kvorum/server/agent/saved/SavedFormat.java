@@ -33,6 +33,9 @@ final class SavedFormat {
   /** An agent ignores the files of other formats, so a new format needs only a new name. */
   private static final ByteString NAME = ByteString.copyFromUtf8("kvorum agent state 1\n");
 
+  /** The file has no complete batch with valid checksums. */
+  static final class DamagedException extends IOException {}
+
   private SavedFormat() {}
 
   static void writeHeader(OutputStream out, ByteString identity) throws IOException {
@@ -87,7 +90,7 @@ final class SavedFormat {
       }
     }
     if (position.isEmpty()) {
-      throw new IOException("it is incomplete or damaged");
+      throw new DamagedException();
     }
     try (DataInputStream in = open(file, identity)) {
       while (committedPairs > 0) {
@@ -117,8 +120,7 @@ final class SavedFormat {
             new BufferedInputStream(
                 Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS), BUFFER_BYTES));
     try {
-      ByteBuffer header =
-          next(in, BUFFER_BYTES).orElseThrow(() -> new IOException("it is incomplete or damaged"));
+      ByteBuffer header = next(in, BUFFER_BYTES).orElseThrow(DamagedException::new);
       if (header.get() != HEADER || !ByteString.copyFrom(header).equals(NAME.concat(identity))) {
         throw new IOException(
             "it was written for other endpoints, credentials or prefixes, or in another format");

@@ -29,8 +29,8 @@ import java.util.function.Supplier;
  *       snapshot. It also does when more than {@value #BUFFER_BYTES_MAX} bytes of changes wait.
  *   <li>Snapshots are written at an average of at most {@value #SNAPSHOT_BYTES_PER_SECOND} bytes
  *       per second. While one is due, the file keeps its older state.
- *   <li>After a failed write the file is deleted, because it would become ever more outdated. The
- *       next attempt follows after {@value #RETRY_SECONDS} seconds.
+ *   <li>After a failed write the file is deleted if the pairs have changed since it was written.
+ *       The next attempt follows after {@value #RETRY_SECONDS} seconds.
  * </ol>
  */
 public final class SavedState {
@@ -74,6 +74,9 @@ public final class SavedState {
   private volatile long snapshotBytes;
   private volatile long nextSnapshotNanos;
 
+  /** The position that the file is known to have. */
+  private volatile Optional<Position> stored = Optional.empty();
+
   /**
    * Creates the state of a file.
    *
@@ -89,24 +92,26 @@ public final class SavedState {
   }
 
   /**
-   * Replays the saved pairs, before anything has been saved. A file that cannot be used is deleted.
+   * Replays the saved pairs, before anything has been saved. An undamaged file that cannot be used
+   * stays until the cluster responds, because the next start may be able to use it.
    *
    * @return nothing if there is no usable file; the caller must then ignore what it has received
    */
   public Optional<Position> load(int pairBytesMax, PairSink sink) {
     try {
-      return file.recover()
-          ? Optional.of(
-              SavedFormat.read(file.path(), identity, pairBytesMax, wallClock.millis(), sink))
-          : Optional.empty();
-    } catch (IOException e) {
+      stored =
+          file.recover()
+              ? Optional.of(
+                  SavedFormat.read(file.path(), identity, pairBytesMax, wallClock.millis(), sink))
+              : Optional.empty();
+      return stored;
+    } catch (SavedFormat.DamagedException damaged) {
       LOG.warn(
-          "cannot use the saved state, deleting it",
-          "file",
-          file.path().toString(),
-          "reason",
-          reason(e));
+          "the saved state is incomplete or damaged, deleting it", "file", file.path().toString());
       discard();
+      return Optional.empty();
+    } catch (IOException e) {
+      LOG.warn("cannot use the saved state", "file", file.path().toString(), "reason", reason(e));
       return Optional.empty();
     }
   }
@@ -144,7 +149,7 @@ public final class SavedState {
   public void discard() {
     replaced();
     file.delete();
-    start(file::syncDirectory);
+    start(Optional.empty(), file::syncDirectory);
   }
 
   /** Starts to write what is due, unless the previous write is still running. */
@@ -185,6 +190,7 @@ public final class SavedState {
           SavedFormat.writeCommit(out, position, wallMillis);
         };
     start(
+        Optional.of(position),
         () -> {
           try (snapshot) {
             snapshotBytes = file.replace(generation, content);
@@ -206,24 +212,26 @@ public final class SavedState {
     changes.reset();
     journalBytes += batch.size();
     start(
+        Optional.of(position),
         () -> {
           file.append(batch);
           writtenBytes.add(batch.size());
         });
   }
 
-  private void start(Write write) {
+  private void start(Optional<Position> target, Write write) {
     long generation = file.generation();
     writing =
         CompletableFuture.supplyAsync(
             () -> {
               try {
                 write.run();
+                stored = target;
                 return true;
               } catch (IOException | RuntimeException e) {
                 // A write fails harmlessly if the file was discarded meanwhile.
                 if (generation == file.generation()) {
-                  failed(e);
+                  failed(e, target.filter(this::isStored).isEmpty());
                 }
                 return false;
               }
@@ -231,12 +239,24 @@ public final class SavedState {
             writer);
   }
 
-  private void failed(Exception reason) {
+  private boolean isStored(Position position) {
+    return stored
+        .filter(
+            known ->
+                known.revision() == position.revision()
+                    && known.clusterId() == position.clusterId()
+                    && known.historyId().equals(position.historyId()))
+        .isPresent();
+  }
+
+  private void failed(Exception reason, boolean outdated) {
     failures.increment();
     nextSnapshotNanos = nanoTime.getAsLong() + TimeUnit.SECONDS.toNanos(RETRY_SECONDS);
-    file.delete();
+    if (outdated) {
+      file.delete();
+    }
     LOG.warn(
-        "cannot save the agent's state, so a restart during an outage would lose it; check the"
+        "cannot save the agent's state, so a restart during an outage may lose it; check the"
             + " space and the permissions of --data-dir",
         "file",
         file.path().toString(),

@@ -160,10 +160,27 @@ class SavedStateTest {
   }
 
   @Test
-  void theFileOfAnotherIdentityIsDeleted() {
+  void aStartWithAnotherIdentityNeitherUsesNorDeletesTheFile() {
     put("a", "1");
     save();
     assertThat(load(file, "another")).isEmpty();
+    assertThat(load().pairs()).isEqualTo(pairs);
+  }
+
+  @Test
+  void aFailedReadOrWriteDeletesTheFileOnlyOnceItIsOutdated() throws IOException {
+    put("a", "1");
+    save();
+    Files.createDirectories(file.resolveSibling("saved.new/obstacle"));
+    assertThat(load(file, "me")).isEmpty();
+    state.replaced();
+    save();
+    assertThat(metric("x_save_failures_total")).isEqualTo(1);
+    assertThat(file).exists();
+
+    put("a", "2");
+    seconds.addAndGet(SavedState.RETRY_SECONDS);
+    save();
     assertThat(file).doesNotExist();
   }
 
