@@ -4,6 +4,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import io.kvorum.mvcc.FailPoint;
 import io.kvorum.server.backup.repository.BackupManifest;
+import io.kvorum.server.backup.repository.Defect;
 import io.kvorum.server.backup.repository.EncryptionKey;
 import io.kvorum.server.backup.repository.ObjectStore;
 import io.kvorum.server.backup.repository.PublishedBackup;
@@ -32,12 +33,12 @@ public final class BackupListCommand extends RepositoryCommand {
       Repository.Listing listing = repository.backups();
       listing.warnings().forEach(warning -> err.println("backup list: " + warning));
       List<String> deferred = repository.deferredDeletions();
-      Map<String, String> broken = repository.broken(listing.backups());
+      Map<String, Defect> broken = repository.broken(listing.backups());
       JsonArray backups = new JsonArray();
       for (PublishedBackup backup : listing.backups()) {
         JsonObject entry = BackupCommand.json(backup);
         backups.add(entry);
-        Optional<String> problem = Optional.ofNullable(broken.get(backup.id()));
+        Optional<String> problem = Optional.ofNullable(broken.get(backup.id())).map(Defect::text);
         problem.ifPresent(why -> entry.addProperty("broken", why));
         tell(backup.manifest(), problem);
         if (deferred.contains(backup.id())) {

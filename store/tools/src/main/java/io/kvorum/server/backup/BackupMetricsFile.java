@@ -1,6 +1,7 @@
 package io.kvorum.server.backup;
 
 import io.kvorum.client.LimitedInput;
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.server.metrics.MetricsText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -47,8 +48,8 @@ final class BackupMetricsFile {
   /** Sets gauges, replaces the file atomically, and returns all values. */
   static Map<Gauge, Long> update(Path path, Map<Gauge, Long> changes) throws IOException {
     // The user may have named a link, which a rename would replace.
-    Path file = Files.exists(path) ? path.toRealPath() : path.toAbsolutePath();
-    if (Files.exists(file) && !Files.isRegularFile(file)) {
+    Path file = CheckedFiles.exists(path) ? path.toRealPath() : path.toAbsolutePath();
+    if (CheckedFiles.exists(file) && !CheckedFiles.isRegularFile(file)) {
       throw new IOException("it is not a regular file");
     }
     Map<Gauge, Long> values = read(file);
@@ -75,7 +76,7 @@ final class BackupMetricsFile {
 
   private static Map<Gauge, Long> read(Path file) throws IOException {
     Map<Gauge, Long> values = new EnumMap<>(Gauge.class);
-    if (Files.exists(file)) {
+    if (CheckedFiles.exists(file)) {
       byte[] content = LimitedInput.read(file, LimitedInput.TEXT_BYTES_MAX);
       for (String line : new String(content, StandardCharsets.ISO_8859_1).lines().toList()) {
         for (Gauge gauge : Gauge.values()) {

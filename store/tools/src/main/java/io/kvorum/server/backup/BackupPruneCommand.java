@@ -46,6 +46,9 @@ public final class BackupPruneCommand extends RepositoryCommand {
               + " several clusters' backups")
   private String cluster;
 
+  @Option(names = "--forget-missing", description = "also delete the files that are kept because the directory backups/ was found empty")
+  private boolean forgetMissing;
+
   private final FailPoint failPoint;
 
   public BackupPruneCommand(
@@ -66,7 +69,10 @@ public final class BackupPruneCommand extends RepositoryCommand {
     try (Repository repository =
         Repository.manage(
             destination.openForWriting(environment, failPoint), destination.settings(failPoint))) {
-      Pruning.Result result =
+      if (forgetMissing) {
+repository.forgetMissingManifests();
+}
+Pruning.Result result =
           new Pruning(repository, plan, Instant.now())
               .run(
                   all -> ChainSelector.oneCluster(all, Optional.ofNullable(cluster), ""),

@@ -12,6 +12,7 @@ import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.BackupManifest;
 import io.kvorum.server.backup.repository.Chain;
 import io.kvorum.server.backup.repository.Content;
+import io.kvorum.server.backup.repository.Defect;
 import io.kvorum.server.backup.repository.FolderStore;
 import io.kvorum.server.backup.repository.HistoryBackups;
 import io.kvorum.server.backup.repository.Kind;
@@ -102,7 +103,7 @@ final class BackupRun {
       if (type == BackupManifest.Type.FULL || !needsFull) {
         throw failed;
       }
-      becomeFull(failed.getMessage().replace("; take a full backup", ""));
+      becomeFull(failed.problem());
       return attempts();
     }
   }
@@ -130,7 +131,7 @@ final class BackupRun {
           throw gap;
         }
         if (gap.reason() != Reason.DELTA_GAP || settings.schedule.isEmpty()) {
-          settings.err.println("backup: " + gap.getMessage().replace("; take a full backup", "") + "; trying another member");
+          settings.err.println("backup: " + gap.problem() + "; trying another member");
         }
       } finally {
         if (source != null) {
@@ -141,9 +142,9 @@ final class BackupRun {
   }
 
   private void requireRestorable(PublishedBackup there) throws IOException {
-    String problem = repository.broken(known).get(there.id());
+    Defect problem = repository.broken(known).get(there.id());
     if (problem != null) {
-      throw new BackupException(Reason.CONTENT_CORRUPT, "backup " + there.id() + " already exists, but cannot be restored: " + problem + "; take a backup with another --id");
+      throw new BackupException(Reason.CONTENT_CORRUPT, "backup " + there.id() + " already exists, but cannot be restored: " + problem.text() + "; take a backup with another --id");
     }
   }
 
@@ -159,13 +160,13 @@ final class BackupRun {
       return Optional.empty();
     }
     PublishedBackup last = DeltaBase.newest(known, cluster, historyId);
-    String problem = repository.broken(known).get(last.id());
+    Defect problem = repository.broken(known).get(last.id());
     if (problem != null && readOlderBackups()) {
       last = DeltaBase.newest(known, cluster, historyId);
       problem = repository.broken(known).get(last.id());
     }
     if (problem != null) {
-      becomeFull("the newest chain is broken: " + problem + adviceIfMissing(List.of(problem)));
+      becomeFull("the newest chain is broken: " + problem.text() + adviceIfMissing(List.of(problem)));
       return Optional.empty();
     }
     Chain chain = DeltaBase.endingAt(known, last);
@@ -178,8 +179,8 @@ final class BackupRun {
   }
 
   /** Returns a sentence about deletion by age, if that can explain one of these problems. */
-  static String adviceIfMissing(Collection<String> problems) {
-    return problems.stream().anyMatch(problem -> problem.contains(" is missing")) ? ". If something deletes old files in the destination, use kvorum backup prune instead" : "";
+  static String adviceIfMissing(Collection<Defect> problems) {
+    return problems.stream().anyMatch(Defect::missingFile) ? ". If something deletes old files in the destination, use kvorum backup prune instead" : "";
   }
 
   /** In a shared or copied repository, the chain to continue may not be the one that was written last. Returns whether there were more backups. */
@@ -251,8 +252,7 @@ final class BackupRun {
       complete(running, place, source);
       return published;
     } catch (BackupException failed) {
-      IOException explained = DiskFullErrors.explain(failed, objects.location(), "a full backup", member.getSizes().getHistory(), "--destination");
-      throw explained == failed ? failed : new BackupException(failed.reason(), explained.getMessage().replace("free some space", "free some space with kvorum backup prune or delete"), failed);
+      throw DiskFullErrors.ofDestination(failed, objects.location(), member.getSizes().getHistory());
     }
   }
 

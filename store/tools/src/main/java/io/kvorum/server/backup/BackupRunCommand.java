@@ -2,6 +2,7 @@ package io.kvorum.server.backup;
 
 import com.google.gson.JsonObject;
 import io.kvorum.client.retention.RetentionPolicy;
+import io.kvorum.files.FileErrors;
 import io.kvorum.mvcc.FailPoint;
 import io.kvorum.protocol.v1.DescribeResponse;
 import io.kvorum.server.backup.BackupMetricsFile.Gauge;
@@ -9,7 +10,8 @@ import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.BackupManifest;
 import io.kvorum.server.backup.repository.ChainSelector;
-import io.kvorum.server.backup.repository.FileErrors;
+import io.kvorum.server.backup.repository.Defect;
+import io.kvorum.server.backup.repository.FileErrorText;
 import io.kvorum.server.backup.repository.HistoryBackups;
 import io.kvorum.server.backup.repository.PrunePlan;
 import io.kvorum.server.backup.repository.Pruning;
@@ -150,7 +152,8 @@ public final class BackupRunCommand extends ClusterBackupCommand {
       result.addProperty(
           "verified", !verifyAfter.isZero() && verifyIfDue(repository, backup, verifyAfter));
       report(Map.of(Gauge.LAST_SUCCESS, backup.manifest().completedAt().getEpochSecond()));
-      Pruning.Result pruned = new Pruning(repository, plan, Instant.now()).run(scope, grace, false);
+      plan.requireClockOfCluster(backup.manifest());
+Pruning.Result pruned = new Pruning(repository, plan, Instant.now()).run(scope, grace, false);
       result.add("pruned", RetentionOptions.report(pruned, false, line -> tell("%s", line)));
       report(Map.of(Gauge.BROKEN, (long) pruned.broken(), Gauge.RUN_SUCCESS, 1L));
     }
@@ -162,7 +165,7 @@ public final class BackupRunCommand extends ClusterBackupCommand {
           failure instanceof BackupException known
               && known.reason() == Reason.DESTINATION_UNAVAILABLE;
       try {
-        if (!DiskFullErrors.isDiskFull(failure)
+        if (!FileErrors.isDiskFull(failure)
             || !(ofDestination || destination.sharesDiskWith(scratch()))) {
           throw failure;
         }
@@ -244,7 +247,7 @@ public final class BackupRunCommand extends ClusterBackupCommand {
     private void countBroken(Repository repository) {
       try {
         Repository.Listing listing = repository.backups();
-        Map<String, String> broken = repository.broken(listing.backups());
+        Map<String, Defect> broken = repository.broken(listing.backups());
         long count =
             scope.choose(HistoryBackups.group(listing.backups())).stream()
                 .flatMap(history -> history.backups().stream())
@@ -293,7 +296,7 @@ public final class BackupRunCommand extends ClusterBackupCommand {
     } catch (IOException failed) {
       if (metricsFailure.isEmpty()) {
         err.println(
-            "backup run: warning: cannot write " + metricsFile + ": " + FileErrors.reason(failed));
+            "backup run: warning: cannot write " + metricsFile + ": " + FileErrorText.reason(failed));
       }
       metricsFailure = Optional.of(failed);
     }

@@ -125,6 +125,6 @@ final class DeltaBase {
   }
 
   private static BackupException gap(String why) {
-    return new BackupException(Reason.DELTA_GAP, why + "; take a full backup");
+    return BackupException.withAdvice(Reason.DELTA_GAP, why, "take a full backup");
   }
 }

@@ -71,7 +71,7 @@ public final class DestinationOptions {
     String root = RepositoryLocation.parse(destination).root();
     Optional<Path> path = Destination.localPath(root);
     Optional<String> found = Optional.empty();
-    if (failure.getMessage().endsWith(Repository.ABSENT)) {
+    if (failure instanceof Repository.AbsentException) {
       found = path.isPresent() ? advice.about(path.get()) : advice.about(root, bucket.with(environment), bucket.flags());
     } else if (failure.reason() == Reason.DESTINATION_UNAVAILABLE) {
       found = path.filter(Files::isRegularFile).flatMap(advice::about);

@@ -1,12 +1,14 @@
 package io.kvorum.server.backup;
 
+import io.kvorum.files.FileErrors;
+import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.Chain;
 import java.io.IOException;
 import java.nio.file.Path;
 
 /** Adds the path and the space needed to the operating system's error for a full disk. */
 public final class DiskFullErrors {
-  private static final int CAUSES_MAX = 16;
+  
   private static final long MIB = 1 << 20;
 
   private DiskFullErrors() {}
@@ -34,17 +36,18 @@ public final class DiskFullErrors {
    */
   public static IOException explain(
       IOException failure, Object place, String work, long bytes, String option) {
-    if (!isDiskFull(failure)) {
-      return failure;
-    }
-    return new IOException(
-        "no space left on the device of %s: %s needs about %d MiB there; free some space, or choose another %s"
-            .formatted(
-                place instanceof Path path ? path.toAbsolutePath() : place,
-                work,
-                Math.ceilDiv(bytes, MIB),
-                option),
-        failure);
+    return FileErrors.isDiskFull(failure) ? new IOException(message(place, work, bytes, "", option), failure) : failure;
+  }
+
+  /** Returns the failure of a backup, explained if the destination's disk was full. */
+  static BackupException ofDestination(BackupException failure, String location, long bytes) {
+    String how = " with kvorum backup prune or delete";
+    return FileErrors.isDiskFull(failure) ? new BackupException(failure.reason(), message(location, "a full backup", bytes, how, "--destination"), failure) : failure;
+  }
+
+  private static String message(Object place, String work, long bytes, String how, String option) {
+    return "no space left on the device of %s: %s needs about %d MiB there; free some space%s, or choose another %s"
+        .formatted(place instanceof Path path ? path.toAbsolutePath() : place, work, Math.ceilDiv(bytes, MIB), how, option);
   }
 
   /** Returns the space that it takes to import a file of so many bytes. */
@@ -52,15 +55,5 @@ public final class DiskFullErrors {
     return 2 * bytes + Restoring.RESERVE_BYTES;
   }
 
-  /** Java reports ENOSPC and EDQUOT only through their text. */
-  static boolean isDiskFull(Throwable failure) {
-    Throwable cause = failure;
-    for (int depth = 0; cause != null && depth < CAUSES_MAX; depth++, cause = cause.getCause()) {
-      String message = String.valueOf(cause.getMessage());
-      if (message.contains("No space left on device") || message.contains("quota exceeded")) {
-        return true;
-      }
-    }
-    return false;
-  }
+  
 }

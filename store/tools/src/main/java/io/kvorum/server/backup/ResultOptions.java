@@ -3,7 +3,7 @@ package io.kvorum.server.backup;
 import com.google.gson.JsonObject;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
-import io.kvorum.server.backup.repository.FileErrors;
+import io.kvorum.server.backup.repository.FileErrorText;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
@@ -68,7 +68,7 @@ public final class ResultOptions {
       fail(result, command, Reason.FAILED, "no such file or directory: " + missing.getMessage());
     } catch (AccessDeniedException denied) {
       code = FAILED;
-      fail(result, command, Reason.FAILED, FileErrors.reason(denied) + " for " + denied.getFile());
+      fail(result, command, Reason.FAILED, FileErrorText.reason(denied) + " for " + denied.getFile());
     } catch (IOException | RuntimeException failed) {
       code = FAILED;
       fail(result, command, Reason.FAILED, failed.getMessage() == null ? failed.toString() : failed.getMessage());

@@ -114,7 +114,7 @@ final class AzureCredentials {
     } catch (IOException e) {
       throw new BackupException(
           Reason.DESTINATION_UNAVAILABLE,
-          "cannot read AZURE_FEDERATED_TOKEN_FILE " + file + ": " + FileErrors.reason(e));
+          "cannot read AZURE_FEDERATED_TOKEN_FILE " + file + ": " + FileErrorText.reason(e));
     }
   }
 

@@ -25,7 +25,7 @@ final class AzureStore implements Bucket {
   private static final String LOCK_MODE = "x-ms-immutability-policy-mode";
   private static final String MISSING = "BlobNotFound";
   private static final int UPLOADS_MAX = 3;
-  private static final int PAGES_MAX = 100_000;
+  
 
   /** Azure needs two digits for the day, which the JDK's RFC 1123 format does not write. */
   private static final DateTimeFormatter HTTP_DATE =
@@ -181,7 +181,8 @@ final class AzureStore implements Bucket {
             .parameter("maxresults", "1000");
     List<ObjectVersion> found = new ArrayList<>();
     ListingLimit limit = new ListingLimit(uri(name));
-    for (int i = 0; i < PAGES_MAX; i++) {
+    while (true) {
+limit.addPage();
       RestResponse response = require(send("list", name, request));
       AzureListPage page =
           response.parse(() -> AzureListPage.parse(response.http().body(), prefix));
@@ -193,9 +194,6 @@ final class AzureStore implements Bucket {
       }
       request.parameter("marker", page.nextMarker());
     }
-    throw new BackupException(
-        Reason.DESTINATION_UNAVAILABLE,
-        uri(name) + ": the list has more than " + PAGES_MAX + " pages");
   }
 
   @Override
@@ -208,7 +206,7 @@ final class AzureStore implements Bucket {
 
   @Override
   public Optional<ObjectLock> lock(String name) throws IOException {
-    RestResponse response = require(send("read the lock", name, blob("HEAD", name)));
+    RestResponse response = require(send("read the lock", name, blob("HEAD", name))).requireObject();
     if (!response.header(LOCK_UNTIL).isEmpty()) {
       String mode = response.header(LOCK_MODE).equalsIgnoreCase("locked") ? "Locked" : "Unlocked";
       return Optional.of(

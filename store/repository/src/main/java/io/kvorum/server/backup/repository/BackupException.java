@@ -8,15 +8,32 @@ public class BackupException extends IOException {
   @Serial private static final long serialVersionUID = 1;
 
   private final Reason reason;
+  private final String problem;
 
   public BackupException(Reason reason, String message) {
-    super(message);
-    this.reason = reason;
+    this(reason, message, "");
   }
 
   public BackupException(Reason reason, String message, Throwable cause) {
     super(message, cause);
     this.reason = reason;
+    this.problem = message;
+  }
+
+  private BackupException(Reason reason, String problem, String suffix) {
+    super(problem + suffix);
+    this.reason = reason;
+    this.problem = problem;
+  }
+
+  /** Returns a failure whose advice a caller can leave out when it follows the advice itself. */
+  public static BackupException withAdvice(Reason reason, String problem, String advice) {
+    return new BackupException(reason, problem, "; " + advice);
+  }
+
+  /** Returns the message without the advice of {@link #withAdvice}. */
+  public final String problem() {
+    return problem;
   }
 
   public final Reason reason() {

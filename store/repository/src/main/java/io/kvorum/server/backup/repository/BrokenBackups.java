@@ -15,6 +15,7 @@ import java.util.Set;
  * it sees altered content of the right size only after a verification or a restore has noted it.
  */
 final class BrokenBackups {
+  private final ObjectStore store;
   private final Manifests manifests;
   private final Damage damage;
   private final boolean encrypted;
@@ -23,6 +24,7 @@ final class BrokenBackups {
 
   /** The caller lists the manifests first, because a backup's files are older than its manifest. */
   BrokenBackups(ObjectStore store, Manifests manifests, boolean encrypted) throws IOException {
+    this.store = store;
     this.manifests = manifests;
     this.damage = new Damage(store);
     this.encrypted = encrypted;
@@ -33,11 +35,11 @@ final class BrokenBackups {
   }
 
   /** Returns the reasons by id. The list must have all backups that its deltas depend on. */
-  Map<String, String> among(List<PublishedBackup> backups) throws IOException {
+  Map<String, Defect> among(List<PublishedBackup> backups) throws IOException {
     Map<Previous, PublishedBackup> byLink = new HashMap<>();
     backups.forEach(backup -> byLink.put(new Previous(backup.id(), backup.sha256()), backup));
-    Map<String, Optional<String>> problems = new HashMap<>();
-    Map<String, String> broken = new HashMap<>();
+    Map<String, Optional<Defect>> problems = new HashMap<>();
+    Map<String, Defect> broken = new HashMap<>();
     for (PublishedBackup last : backups) {
       // A link contains the hash of the previous manifest, so links cannot form a cycle.
       Deque<PublishedBackup> path = new ArrayDeque<>();
@@ -48,11 +50,10 @@ final class BrokenBackups {
       }
       for (PublishedBackup backup : path) {
         Optional<Previous> previous = backup.manifest().previous();
-        Optional<String> problem;
+        Optional<Defect> problem;
         if (previous.isPresent() && !byLink.containsKey(previous.get())) {
           problem =
-              Optional.of(
-                  "the manifest of backup " + previous.get().id() + " is missing or damaged");
+              Optional.of(new Defect("the manifest of backup " + previous.get().id() + " is missing or damaged", true));
         } else {
           problem = previous.flatMap(link -> problems.get(link.id()));
         }
@@ -64,24 +65,28 @@ final class BrokenBackups {
     return broken;
   }
 
-  private Optional<String> ownProblem(PublishedBackup backup) throws IOException {
+  private Optional<Defect> ownProblem(PublishedBackup backup) throws IOException {
     for (ObjectReference object : manifests.objectsUnlessDeleted(backup)) {
       String name = object.kind().object(object.hex());
+      if (!storedBytes.containsKey(name)) {
+        // A listing alone does not prove an absence.
+        store.find(name).ifPresent(unlisted -> storedBytes.put(name, unlisted.bytes()));
+      }
       Long found = storedBytes.get(name);
       long expected = encrypted ? Frames.stored(object.objectBytes()) : object.objectBytes();
       String file = "the file " + name + " of backup " + backup.id();
       if (found == null) {
-        return Optional.of(file + " is missing");
+        return Optional.of(new Defect(file + " is missing", true));
       }
       if (found != expected) {
-        return Optional.of(file + " has " + found + " bytes instead of " + expected);
+        return Optional.of(new Defect(file + " has " + found + " bytes instead of " + expected, false));
       }
       if (damage.isNoted(name)) {
-        return Optional.of(file + " is damaged");
+        return Optional.of(new Defect(file + " is damaged", false));
       }
     }
     return mismatched.contains(backup.sha256())
-        ? Optional.of("backup " + backup.id() + " has failed its verification")
+        ? Optional.of(new Defect("backup " + backup.id() + " has failed its verification", false))
         : Optional.empty();
   }
 }

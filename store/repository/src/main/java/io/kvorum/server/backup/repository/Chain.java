@@ -218,6 +218,12 @@ public record Chain(List<PublishedBackup> backups) {
   }
 
   private boolean isBetter(Chain other, Target target) {
+    int further = Long.compare(to().toIndex(), other.to().toIndex());
+    int later = last().manifest().completedAt().compareTo(other.last().manifest().completedAt());
+    if (target instanceof Target.Latest && further * Integer.signum(later) > 0 && history().equals(other.history())) {
+      // One entry from a clock that was ahead gives a chain an end in the future.
+      return further > 0;
+    }
     int newer =
         target instanceof Target.Latest
             ? to().toTime().compareTo(other.to().toTime())

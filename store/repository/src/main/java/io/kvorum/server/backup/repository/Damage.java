@@ -50,14 +50,14 @@ final class Damage {
   void retain(List<StoredObject> objects) throws IOException {
     Set<String> there = objects.stream().map(object -> note(object.name())).collect(Collectors.toSet());
     for (StoredObject note : store.list(PREFIX)) {
-      if (!there.contains(note.name()) && isNote(note.name())) {
+      if (!there.contains(note.name()) && Kind.isContent(object(note.name())) && store.find(object(note.name())).isEmpty()) {
         store.deleteUnlessLocked(note.name());
       }
     }
   }
 
-  private static boolean isNote(String name) {
-    return Kind.isContent(name.substring(PREFIX.length()).replaceFirst("-", "/"));
+  private static String object(String note) {
+    return note.substring(PREFIX.length()).replaceFirst("-", "/");
   }
 
   private static String note(String object) {

@@ -51,7 +51,7 @@ public final class EncryptionKey {
     } catch (LimitedInput.TooLargeException e) {
       throw new BackupException(BackupException.Reason.WRONG_KEY, "the encryption key " + file + " is " + e.getReason() + "; it must contain 32 bytes, 64 hexadecimal digits, or 32 bytes in base64");
     } catch (IOException e) {
-      throw new BackupException(BackupException.Reason.WRONG_KEY, "the encryption key " + file + " cannot be read: " + FileErrors.reason(e));
+      throw new BackupException(BackupException.Reason.WRONG_KEY, "the encryption key " + file + " cannot be read: " + FileErrorText.reason(e));
     }
     byte[] key = content.length == BYTES ? content : decode(new String(TextFile.unmarked(content), StandardCharsets.ISO_8859_1).strip());
     if (key.length != BYTES) {

@@ -1,6 +1,8 @@
 package io.kvorum.server.backup.repository;
 
 import io.kvorum.client.ShellWords;
+import io.kvorum.files.CheckedFiles;
+import io.kvorum.files.FileErrors;
 import io.kvorum.mvcc.FailPoint;
 import java.io.IOException;
 import java.io.InputStream;
@@ -9,6 +11,8 @@ import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
+import java.nio.file.FileSystemLoopException;
+import java.nio.file.FileVisitOption;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -24,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Objects as files of a folder, for example of a mounted volume.
@@ -33,6 +38,7 @@ import java.util.Optional;
  */
 public final class FolderStore implements ObjectStore {
   private static final String PARTIAL = ".partial";
+  private static final String TEMPORARY = "put-";
   private static final int BUFFER_BYTES = 256 << 10;
 
   private final Path root;
@@ -54,16 +60,38 @@ public final class FolderStore implements ObjectStore {
 
   private Optional<StoredObject> stat(String name, Path file) throws IOException {
     try {
-      // A broken link counts as a damaged object. If it were absent, the data that it names would be collected.
-      boolean broken = Files.isSymbolicLink(file) && Files.notExists(file);
-      BasicFileAttributes attributes =
-          broken ? Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS) : Files.readAttributes(file, BasicFileAttributes.class);
-      return attributes.isRegularFile() || broken ? Optional.of(stored(name, attributes)) : Optional.empty();
+      BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
+      if (attributes.isSymbolicLink()) {
+        // A broken link counts as a damaged object. If it were absent, the data that it names would be collected.
+        attributes = CheckedFiles.attributes(file).orElse(attributes);
+      }
+      return attributes.isRegularFile() || attributes.isSymbolicLink() ? Optional.of(stored(name, attributes)) : Optional.empty();
     } catch (NoSuchFileException e) {
+      requireMounted(name);
       return Optional.empty();
     } catch (IOException e) {
       throw unavailable(name, e);
     }
+  }
+
+  /** A file is not proven to be absent if its directory is a link that leads nowhere. */
+  private void requireMounted(String name) throws BackupException {
+    try {
+      hasDirectory(file(name).getParent());
+    } catch (IOException e) {
+      throw unavailable(name, e);
+    }
+  }
+
+  /** Returns false only if nothing has that name. */
+  private static boolean hasDirectory(Path directory) throws IOException {
+    if (!CheckedFiles.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
+      return false;
+    }
+    if (!CheckedFiles.isDirectory(directory)) {
+      throw new IOException(directory + " is a file or a broken link; mount the missing volume, or put the directory back");
+    }
+    return true;
   }
 
   @Override
@@ -71,7 +99,8 @@ public final class FolderStore implements ObjectStore {
     try {
       return Files.newInputStream(file(name));
     } catch (NoSuchFileException e) {
-      throw Files.isSymbolicLink(file(name)) ? new ContentCorruptException(name, "a symbolic link whose target is missing") : notFound(name);
+      requireMounted(name);
+      throw CheckedFiles.isSymbolicLink(file(name)) ? new ContentCorruptException(name, "a symbolic link whose target is missing") : notFound(name);
     } catch (IOException e) {
       throw unavailable(name, e);
     }
@@ -84,7 +113,7 @@ public final class FolderStore implements ObjectStore {
       Path partial = root.resolve(PARTIAL);
       makeDirectories(partial);
       makeDirectories(target.getParent());
-      Path temporary = Files.createTempFile(partial, "put-", null);
+      Path temporary = Files.createTempFile(partial, TEMPORARY, null);
       try {
         keepOwner(temporary);
         failPoint.reached(BackupFailPoints.FOLDER_BEFORE_WRITE);
@@ -107,7 +136,7 @@ public final class FolderStore implements ObjectStore {
 
   /** Gives what root has created to the owner of the repository, who could not read it otherwise. */
   private void keepOwner(Path created) throws IOException {
-    Path model = Files.exists(file(RepositoryFile.NAME)) ? file(RepositoryFile.NAME) : root;
+    Path model = CheckedFiles.exists(file(RepositoryFile.NAME)) ? file(RepositoryFile.NAME) : root;
     if (created.startsWith(root) && (int) Files.getAttribute(created, "unix:uid") == 0 && (int) Files.getAttribute(model, "unix:uid") != 0) {
       try {
         for (String id : List.of("unix:gid", "unix:uid")) {
@@ -155,11 +184,10 @@ public final class FolderStore implements ObjectStore {
     int slash = prefix.lastIndexOf('/');
     Path start = slash < 0 ? root : file(prefix.substring(0, slash));
     List<StoredObject> found = new ArrayList<>();
-    if (!Files.isDirectory(start)) {
-      return found;
-    }
     try {
-      Files.walkFileTree(start, new Lister(prefix, found));
+      if (hasDirectory(start)) {
+        Files.walkFileTree(start, Set.of(FileVisitOption.FOLLOW_LINKS), Integer.MAX_VALUE, new Lister(prefix, found));
+      }
     } catch (IOException e) {
       throw unavailable(prefix, e);
     }
@@ -188,6 +216,10 @@ public final class FolderStore implements ObjectStore {
       if (attributes.isRegularFile() && name.startsWith(prefix)) {
         found.add(stored(name, attributes));
       } else if (attributes.isSymbolicLink() && name.startsWith(prefix)) {
+        // The walk shows the link itself after any failure to follow it.
+        if (CheckedFiles.isDirectory(file)) {
+          throw new IOException("the link " + file + " could not be followed; run the command again");
+        }
         stat(name, file).ifPresent(found::add);
       }
       return FileVisitResult.CONTINUE;
@@ -195,7 +227,7 @@ public final class FolderStore implements ObjectStore {
 
     @Override
     public FileVisitResult visitFileFailed(Path file, IOException failure) throws IOException {
-      if (failure instanceof NoSuchFileException) {
+      if (failure instanceof FileSystemLoopException || (failure instanceof NoSuchFileException && !CheckedFiles.exists(file))) {
         return FileVisitResult.CONTINUE;
       }
       throw failure;
@@ -219,12 +251,9 @@ public final class FolderStore implements ObjectStore {
   public int removePartial(Instant before) throws IOException {
     Path partial = root.resolve(PARTIAL);
     int removed = 0;
-    if (!Files.isDirectory(partial)) {
-      return removed;
-    }
-    try (var files = Files.newDirectoryStream(partial)) {
-      for (Path file : files) {
-        if (Files.getLastModifiedTime(file).toInstant().isBefore(before) && Files.deleteIfExists(file)) {
+    try {
+      for (Path file : CheckedFiles.list(partial)) {
+        if (file.getFileName().toString().startsWith(TEMPORARY) && Files.getLastModifiedTime(file).toInstant().isBefore(before) && Files.deleteIfExists(file)) {
           removed++;
         }
       }
@@ -291,10 +320,10 @@ public final class FolderStore implements ObjectStore {
 
   private String describe(IOException failure) {
     return switch (failure) {
-      case AccessDeniedException denied -> FileErrors.reason(denied) + " for " + denied.getFile() + ownerAdvice();
+      case AccessDeniedException denied -> FileErrorText.reason(denied) + " for " + denied.getFile() + ownerAdvice();
       case FileAlreadyExistsException file -> file.getFile() + " is not a directory";
-      case FileSystemException other when other.getReason() != null -> other.getMessage();
-      default -> FileErrors.reason(failure);
+      case FileSystemException other when other.getReason() != null -> other.getMessage() + (FileErrors.isDiskFull(other) ? "" : "; check the volume, and run the command again");
+      default -> FileErrorText.reason(failure);
     };
   }
 

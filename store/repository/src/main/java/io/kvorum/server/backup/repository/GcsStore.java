@@ -18,6 +18,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -28,8 +29,9 @@ final class GcsStore implements Bucket {
   private static final int NOT_FOUND = 404;
   private static final int GONE = 410;
   private static final int SESSIONS_MAX = 3;
-  private static final int PAGES_MAX = 100_000;
-  private static final String JSON = "application/json";
+  
+  private static final Set<String> PAGE_FIELDS = Set.of("kind", "items", "prefixes", "nextPageToken");
+private static final String JSON = "application/json";
   private static final Pattern REASON = Pattern.compile("\"reason\":\\s*\"(\\w{1,60})\"");
 
   /** Google also reports locks with the general reason "forbidden". */
@@ -227,13 +229,17 @@ final class GcsStore implements Bucket {
             .parameter("fields", "nextPageToken,items(name,size,timeCreated,generation)");
     List<ObjectVersion> found = new ArrayList<>();
     ListingLimit limit = new ListingLimit(uri(name));
-    for (int page = 0; page < PAGES_MAX; page++) {
+    while (true) {
+limit.addPage();
       List<ObjectVersion> items = new ArrayList<>();
       String next =
           require(send("list", name, request))
               .json(
                   json -> {
-                    if (json.has("items")) {
+                    if (!PAGE_FIELDS.containsAll(json.keySet())) {
+throw new IllegalArgumentException("not a list of objects");
+}
+if (json.has("items")) {
                       json.getAsJsonArray("items")
                           .forEach(item -> items.add(version(item.getAsJsonObject())));
                     }
@@ -248,9 +254,6 @@ final class GcsStore implements Bucket {
       }
       request.parameter("pageToken", next);
     }
-    throw new BackupException(
-        Reason.DESTINATION_UNAVAILABLE,
-        uri(name) + ": the list has more than " + PAGES_MAX + " pages");
   }
 
   @Override
@@ -348,9 +351,9 @@ final class GcsStore implements Bucket {
     return client.send(uri(name) + ": " + action, request);
   }
 
-  /** Only the message tells a missing object from a missing bucket. */
+  /** Only the message tells a missing object from a missing bucket, or from a proxy's page. */
   private static boolean isMissing(RestResponse response) {
-    return response.status() == NOT_FOUND && !response.text().contains("bucket does not exist");
+    return response.status() == NOT_FOUND && !response.text().contains("bucket does not exist") && (response.text().contains("No such object") || !response.text().stripLeading().startsWith("<"));
   }
 
   private static RestResponse require(RestResponse response) throws BackupException {

@@ -7,9 +7,12 @@ final class ListingLimit {
   /** This is what an entry takes in the heap, apart from its text. */
   private static final int ENTRY_BYTES = 160;
 
+  private static final int PAGES_MAX = 100_000;
+
   private final String uri;
   private final long mebibytesMax = (Runtime.getRuntime().maxMemory() / 2) >> 20;
   private long bytes;
+  private int pages;
 
   ListingLimit(String uri) {
     this.uri = uri;
@@ -25,6 +28,13 @@ final class ListingLimit {
   ObjectVersion add(ObjectVersion version) throws BackupException {
     count(version.object().name().length() + version.id().length());
     return version;
+  }
+
+  /** Counts a page, because empty ones could follow each other forever. */
+  void addPage() throws BackupException {
+    if (++pages > PAGES_MAX) {
+      throw new BackupException(Reason.DESTINATION_UNAVAILABLE, uri + ": the list has more than " + PAGES_MAX + " pages");
+    }
   }
 
   private void count(int chars) throws BackupException {

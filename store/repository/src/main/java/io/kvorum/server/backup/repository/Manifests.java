@@ -3,6 +3,7 @@ package io.kvorum.server.backup.repository;
 import io.kvorum.client.LimitedInput;
 import io.kvorum.client.LimitedInput.TooLargeException;
 import io.kvorum.client.ShellWords;
+import io.kvorum.files.FileErrors;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.JsonFields.MalformedException;
 import io.kvorum.server.backup.repository.Repository.Listing;
@@ -65,6 +66,7 @@ final class Manifests {
   private final ObjectStore store;
   private final Optional<EncryptionKey> key;
   private final List<String> flags;
+  private final ManifestListing listing;
 
   /** What was read: a manifest is written once, so an object that looks the same is the same. */
   private final Map<StoredObject, PublishedBackup> read = new ConcurrentHashMap<>();
@@ -88,6 +90,11 @@ final class Manifests {
     this.store = store;
     this.key = key;
     this.flags = settings.flags();
+    this.listing = new ManifestListing(store);
+  }
+
+  ManifestListing listing() {
+    return listing;
   }
 
   static String object(String id) throws BackupException {
@@ -120,7 +127,11 @@ final class Manifests {
 
   /** Lists the manifests in {@link #PREFIX} or {@link #DELETED}. A file with any other name belongs to another program. */
   List<StoredObject> stored(String prefix) throws IOException {
-    return store.list(prefix).stream().filter(object -> idOf(object.name()).isPresent()).toList();
+    return prefix.equals(PREFIX) ? listing.read() : store.list(prefix).stream().filter(Manifests::isManifest).toList();
+  }
+
+  static boolean isManifest(StoredObject object) {
+    return idOf(object.name()).isPresent();
   }
 
   private static Optional<String> idOf(String name) {
@@ -158,7 +169,27 @@ final class Manifests {
     T parse(String name, InputStream in) throws IOException;
   }
 
+  /** A bad sector fails each time, but a network file system reports the same error for a timeout. */
   private <T> Optional<T> open(String name, Parser<T> parser) throws IOException {
+    for (boolean repeated = false; ; repeated = true) {
+      try {
+        return openOnce(name, parser);
+      } catch (IOException e) {
+        if (e instanceof BackupException || !FileErrors.isMediumError(e)) {
+          throw e instanceof BackupException ? e : unreadable(name, FileErrorText.reason(e));
+        }
+        if (repeated) {
+          throw new ContentCorruptException(name, "cannot be read: " + FileErrorText.reason(e));
+        }
+      }
+    }
+  }
+
+  private BackupException unreadable(String name, String why) {
+    return new BackupException(Reason.DESTINATION_UNAVAILABLE, store.uri(name) + ": cannot be read: " + why + "; check the storage, and run the command again");
+  }
+
+  private <T> Optional<T> openOnce(String name, Parser<T> parser) throws IOException {
     try (InputStream in = store.open(name)) {
       return Optional.of(parser.parse(name, in));
     } catch (TooLargeException e) {
@@ -168,9 +199,6 @@ final class Manifests {
         return Optional.empty();
       }
       throw e;
-    } catch (IOException e) {
-      // The JDK has no subclass for the error of a bad sector.
-      throw store instanceof FolderStore && e.getClass() == IOException.class ? new ContentCorruptException(name, "cannot be read: " + e.getMessage()) : e;
     }
   }
 
@@ -223,6 +251,10 @@ final class Manifests {
           throw beyondFormat(object.name());
         }
         Optional<PublishedBackup> backup = open(object.name(), this::decode);
+        if (backup.isEmpty() && store.find(object.name()).isPresent()) {
+          // A deletion may have put it back meanwhile.
+          backup = Optional.of(open(object.name(), this::decode).orElseThrow(() -> unreadable(object.name(), "the storage lists it, but does not return it")));
+        }
         if (backup.isPresent()) {
           visitor.visit(object, backup.get());
         }
@@ -276,7 +308,13 @@ final class Manifests {
 
   /** What is published; what goes meanwhile is not there. */
   Listing list() throws IOException {
-    return load(stored(PREFIX));
+    Listing found = load(stored(PREFIX));
+    boolean incomplete = false;
+    for (PublishedBackup backup : found.backups()) {
+      Optional<BackupManifest.Previous> previous = backup.manifest().previous();
+      incomplete |= previous.isPresent() && listing.discovers(object(previous.get().id()));
+    }
+    return incomplete ? load(stored(PREFIX)) : found;
   }
 
   /** The manifests that were written last, back to the full backup of the newest one. */

@@ -2,11 +2,13 @@ package io.kvorum.server.backup.repository;
 
 import io.kvorum.client.retention.ChainRetention;
 import io.kvorum.client.retention.RetentionPolicy;
+import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.BackupManifest.Previous;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -26,6 +28,8 @@ import java.util.regex.Pattern;
  *   <li>A backup that the user has named, or whose time is in the future, is kept and does not
  *       count.
  *   <li>{@link ChainRetention} protects the newest backups.
+ *   <li>Each history keeps the backup that reaches furthest in its log, which no clock decides. If
+ *       all are broken, it keeps a broken one, whose files may only be unmounted.
  * </ol>
  *
  * @param periodStart returns the scheduled time of a full backup at or before an instant
@@ -67,6 +71,8 @@ public record PrunePlan(
             chain -> chain.getFirst().manifest().startedAt(),
             periodStart)
         .forEach(covered::addAll);
+    Comparator<PublishedBackup> byProgress = Comparator.comparing(usable::test).thenComparingLong(backup -> backup.manifest().span().toIndex()).thenComparing(BY_AGE);
+    histories.forEach(history -> covered.add(Collections.max(history.backups(), byProgress)));
     return ChainRetention.deletable(
         chains,
         backups.stream().filter(usable.and(future.negate())).toList(),
@@ -75,6 +81,17 @@ public record PrunePlan(
         exempt
             .or(covered::contains)
             .or(backup -> policy.coversAge(backup.manifest().completedAt(), now)));
+  }
+
+  /**
+   * Refuses to prune by age if this machine's clock is ahead of the cluster's.
+   *
+   * @param taken a backup that this machine has just taken from a member with a leader
+   */
+  public void requireClockOfCluster(BackupManifest taken) throws BackupException {
+    if (policy.keepFor().isPresent() && taken.startedAt().isAfter(taken.span().toTime().plus(CLOCK_SKEW_MAX))) {
+      throw new BackupException(Reason.FAILED, "backup %s is complete, but nothing was pruned, because the clock of this machine showed %s and that of member %s %s; correct the wrong clock".formatted(taken.id(), taken.startedAt(), taken.source().memberName(), taken.span().toTime()));
+    }
   }
 
   /** Returns whether a backup is kept because the user or the operator has named it. */

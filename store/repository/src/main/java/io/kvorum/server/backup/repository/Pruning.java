@@ -57,7 +57,7 @@ public record Pruning(Repository repository, PrunePlan plan, Instant now) {
     histories.forEach(history -> own.addAll(history.backups()));
     List<PublishedBackup> kept = new ArrayList<>(listing.backups());
     kept.retainAll(own);
-    Map<String, String> broken = repository.broken(listing.backups());
+    Map<String, Defect> broken = repository.broken(listing.backups());
     Set<String> waiting = Set.copyOf(repository.deferredDeletions());
     requireRestorableNewest(kept, broken, waiting);
     Set<String> unusable = new HashSet<>(broken.keySet());
@@ -90,7 +90,7 @@ public record Pruning(Repository repository, PrunePlan plan, Instant now) {
   }
 
   private void requireRestorableNewest(
-      List<PublishedBackup> backups, Map<String, String> broken, Set<String> waiting)
+      List<PublishedBackup> backups, Map<String, Defect> broken, Set<String> waiting)
       throws BackupException {
     List<String> newest =
         backups.reversed().stream()
@@ -104,7 +104,7 @@ public record Pruning(Repository repository, PrunePlan plan, Instant now) {
           "nothing was deleted, because the newest backup, %s, cannot be restored: %s; take a backup first. If there is no space for one, make sure that no backup is running, and run: %s --cascade --grace=0"
               .formatted(
                   newest.getFirst(),
-                  broken.get(newest.getFirst()),
+                  broken.get(newest.getFirst()).text(),
                   repository.command("delete --id " + newest.getLast())));
     }
   }

@@ -7,6 +7,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.Serial;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -28,6 +29,7 @@ import java.util.concurrent.ConcurrentHashMap;
  *   damaged/KIND-HEX       objects that were found to be damaged
  *   verified/ mismatched/  results of scheduled verifications ({@link Verifications})
  *   deferred/ reused/      markers in buckets that lock objects ({@link DeferredDeletions}, {@link ReuseMarkers})
+ *   held/                  lists of files whose manifests are missing ({@link MissingManifests})
  * </pre>
  *
  * <p>HEX is the SHA-256 of the content, after its compression if it has one ({@link ZstdBlocks}); in encrypted repositories HMAC-SHA-256 of that digest under a key of its own, so that names tell nothing about content.
@@ -49,8 +51,17 @@ import java.util.concurrent.ConcurrentHashMap;
  * <p>One thread at a time, except in {@link #readInParallel}.
  */
 public final class Repository implements AutoCloseable {
-  /** Ends the message about a place without a repository. */
-  public static final String ABSENT = "there is no backup repository";
+  /** The destination holds no repository. */
+  public static final class AbsentException extends BackupException {
+    @Serial private static final long serialVersionUID = 1;
+
+    private AbsentException(String uri) {
+      super(Reason.NOT_FOUND, uri + ": there is no backup repository");
+    }
+  }
+
+  /** The time of the files of {@link #abandonUploads}. It is not 0, which archives give to all files. */
+  static final Instant ABANDONED = Instant.parse("1990-03-05T07:11:14Z");
 
   /** How long an object that nothing names is kept. */
   public static final Duration GRACE = Duration.ofHours(24);
@@ -77,6 +88,7 @@ public final class Repository implements AutoCloseable {
   private final Set<String> added = ConcurrentHashMap.newKeySet();
 
   private RepositoryFile file;
+  private boolean forgetMissing;
 
   /** As of the first time that they were asked for; asked for again before publishing. */
   private References references;
@@ -121,7 +133,7 @@ public final class Repository implements AutoCloseable {
           }
           Optional<RepositoryFile> there = readOrRewrite(store, key, settings);
           if (there.isEmpty() || key.isPresent() && there.get().keyCheck().isEmpty() && holdsNothing(store)) {
-            if (!store.list(Manifests.PREFIX).isEmpty()) {
+            if (!store.list(Manifests.PREFIX).isEmpty() || MissingManifests.hasState(Retention.content(store))) {
               throw new ContentCorruptException(RepositoryFile.NAME, "the file is missing, and no manifest in backups/ is readable; put the file back, or choose an empty destination");
             }
             RepositoryFile created = RepositoryFile.create(key, compressNew || there.filter(RepositoryFile::compressed).isPresent(), settings.random(), settings.clock().instant());
@@ -164,7 +176,7 @@ public final class Repository implements AutoCloseable {
   }
 
   private static RepositoryFile require(ObjectStore store) throws IOException {
-    return read(store).orElseThrow(() -> new BackupException(Reason.NOT_FOUND, store.uri(RepositoryFile.NAME) + ": " + ABSENT));
+    return read(store).orElseThrow(() -> new AbsentException(store.uri(RepositoryFile.NAME)));
   }
 
   /** A command that only reads goes on without the file, and does not write it. */
@@ -183,7 +195,8 @@ public final class Repository implements AutoCloseable {
       return Optional.of(RepositoryFile.decode(document.get()));
     }
     Optional<RepositoryFile> derived = LostRepositoryFile.derive(store, key, settings);
-    if (derived.isPresent()) {
+    // One bad response must not replace an intact file.
+    if (derived.isPresent() && document(store).filter(RepositoryFile::isWhole).isEmpty()) {
       derived.get().check(key);
       store.putUnlessLocked(RepositoryFile.NAME, Content.of(derived.get().encode()));
     }
@@ -317,7 +330,7 @@ public final class Repository implements AutoCloseable {
     List<String> names = List.copyOf(added);
     added.clear();
     for (String name : names) {
-      folder.touch(name, Instant.EPOCH);
+      folder.touch(name, ABANDONED);
     }
     return names.size();
   }
@@ -463,6 +476,9 @@ public final class Repository implements AutoCloseable {
         throw new BackupException(Reason.FAILED, store.uri(object.name()) + ": written more than " + PUBLISH_WITHIN + " ago and not used by any backup, so it may be deleted; run the backup again");
       }
     }
+    if (manifest.previous().isEmpty()) {
+      new MissingManifests(store, manifests).holdBefore(manifest, added);
+    }
     settings.failPoint().reached(BackupFailPoints.BEFORE_PUBLISH);
     // A repeated request is refused if the first one arrived. The comparison below decides.
     store.putUnlessLocked(Manifests.object(manifest.id()), Content.of(document));
@@ -505,6 +521,9 @@ public final class Repository implements AutoCloseable {
     Map<String, Long> wanted = Manifests.sizes(manifest);
     Map<String, StoredObject> there = manifests.objects(manifest);
     for (Map.Entry<String, Long> object : wanted.entrySet()) {
+      if (!there.containsKey(object.getKey())) {
+        store.find(object.getKey()).ifPresent(unlisted -> there.put(unlisted.name(), unlisted));
+      }
       StoredObject found = there.get(object.getKey());
       if (found == null) {
         throw new BackupException(Reason.NOT_FOUND, store.uri(object.getKey()) + ": no such object, it may have been deleted as unused; run the backup again");
@@ -543,7 +562,7 @@ public final class Repository implements AutoCloseable {
    *
    * @param backups with all that they depend on
    */
-  public Map<String, String> broken(List<PublishedBackup> backups) throws IOException {
+  public Map<String, Defect> broken(List<PublishedBackup> backups) throws IOException {
     return new BrokenBackups(store, manifests, encrypted()).among(backups);
   }
 
@@ -625,12 +644,17 @@ public final class Repository implements AutoCloseable {
    * @throws ContentCorruptException when there is a manifest that cannot be read: nobody knows what it names
    */
   public Collected collect(Duration grace) throws IOException {
-    return retention().collect(grace, false, Set.of());
+    return retention().collect(grace, false, Set.of(), forgetMissing);
+  }
+
+  /** Lets the collections of this process remove the files of backups whose manifests are missing. */
+  public void forgetMissingManifests() {
+    forgetMissing = true;
   }
 
   /** Returns what {@link #collect} would remove after the deletion of these backups, and changes nothing. */
   Collected collectable(Duration grace, Set<String> deleted) throws IOException {
-    return retention().collect(grace, true, deleted);
+    return retention().collect(grace, true, deleted, forgetMissing);
   }
 
   /** Returns a subcommand of {@code kvorum backup} for this repository, as a user can paste it. */

@@ -6,6 +6,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import java.net.http.HttpResponse;
+import java.util.Locale;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
@@ -26,6 +27,19 @@ record RestResponse(String action, HttpResponse<byte[]> http) {
 
   boolean isSuccess() {
     return status() / 100 == 2;
+  }
+
+  /** No object of a repository has this type, but the login page of a proxy has. */
+  static boolean isWebPage(String contentType) {
+    return contentType.toLowerCase(Locale.ROOT).startsWith("text/html");
+  }
+
+  /** Returns this response to a request for an object, unless a web page stands in for it. */
+  RestResponse requireObject() throws BackupException {
+    if (isSuccess() && isWebPage(header("Content-Type"))) {
+      throw failure("with a web page; check the endpoint and any proxy");
+    }
+    return this;
   }
 
   /** Returns a header, or the empty string. */

@@ -1,5 +1,6 @@
 package io.kvorum.server.backup.repository;
 
+import io.kvorum.files.FileErrors;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.Repository.Collected;
 import io.kvorum.server.backup.repository.Repository.Listing;
@@ -35,6 +36,7 @@ final class Retention {
   private final Damage damage;
   private final Settings settings;
   private final DeferredDeletions deferred;
+  private final MissingManifests missing;
 
   Retention(ObjectStore store, Manifests manifests, Damage damage, Settings settings) {
     this.store = store;
@@ -42,6 +44,7 @@ final class Retention {
     this.damage = damage;
     this.settings = settings;
     this.deferred = new DeferredDeletions(store);
+    this.missing = new MissingManifests(store, manifests);
   }
 
   /** @param mayGo the dependents that are deleted too without {@code cascade} */
@@ -56,12 +59,13 @@ final class Retention {
       throw inUse(id, order);
     }
     refuseIfUnreadableMayDepend(listing, id, cascade);
+    missing.removeEndedLists();
     order.add(id);
     List<String> deleted = new ArrayList<>();
     SequencedMap<String, byte[]> unchecked = new LinkedHashMap<>();
     boolean locked = false;
     for (String each : order) {
-      locked = locked || waiting.contains(each) || !remove(each, grace, unchecked);
+      locked = locked || waiting.contains(each) || !remove(each, listing.damaged().containsKey(each), grace, unchecked);
       if (!locked) {
         deleted.add(each);
       } else if (!waiting.contains(each)) {
@@ -132,6 +136,7 @@ final class Retention {
     if (document.isEmpty() || !store.deleteUnlessLocked(name)) {
       return false;
     }
+    manifests.listing().removed(name);
     keepCopy(id, document.get());
     if (!dependents(manifests.list(), id).isEmpty()) {
       store.put(name, Content.of(document.get()));
@@ -141,23 +146,34 @@ final class Retention {
   }
 
   private void startGracePeriod(String id, byte[] document) throws IOException {
+    Instant now = settings.clock().instant();
+    String copy;
     try {
-      keepCopy(id, document);
+      copy = keepCopy(id, document);
     } catch (BackupException refused) {
-      if (!(store instanceof FolderStore folder)) {
+      if (!(store instanceof FolderStore folder) || !FileErrors.isDiskFull(refused)) {
         throw refused;
       }
       for (String object : Manifests.named(manifests.find(id).stream().toList())) {
         folder.touch(object, settings.clock().instant());
       }
+      return;
+    }
+    // A clock that is ahead would end the retention and the grace period at once.
+    Instant written = store.find(copy).map(StoredObject::modified).orElse(now);
+    if (now.isAfter(written.plus(PrunePlan.CLOCK_SKEW_MAX))) {
+      throw new BackupException(Reason.FAILED, "backup " + id + " is not deleted, because the clock of this machine shows " + now + " and that of the storage " + written + "; correct the wrong clock");
     }
   }
 
   /** The grace period counts from the time of the copy, so an older, locked one does not do. */
-  private void keepCopy(String id, byte[] document) throws IOException {
-    if (!store.putUnlessLocked(Manifests.DELETED + Manifests.file(id), Content.of(document))) {
-      store.putUnlessLocked(Manifests.DELETED + settings.clock().millis() + "/" + Manifests.file(id), Content.of(document));
+  private String keepCopy(String id, byte[] document) throws IOException {
+    String name = Manifests.DELETED + Manifests.file(id);
+    if (!store.putUnlessLocked(name, Content.of(document))) {
+      name = Manifests.DELETED + settings.clock().millis() + "/" + Manifests.file(id);
+      store.putUnlessLocked(name, Content.of(document));
     }
+    return name;
   }
 
   /** Those that go on from it, and from these: the last ones first. */
@@ -183,9 +199,9 @@ final class Retention {
   }
 
   /** Adds a readable manifest to {@code removed}. Returns false if the manifest is locked. */
-  private boolean remove(String id, Duration grace, Map<String, byte[]> removed) throws IOException {
+  private boolean remove(String id, boolean damaged, Duration grace, Map<String, byte[]> removed) throws IOException {
     String name = Manifests.object(id);
-    Optional<byte[]> document = readableDocument(id);
+    Optional<byte[]> document = damaged ? readableDocument(id) : manifests.document(name);
     boolean readable = document.isPresent();
     if (!readable && store.find(name).isEmpty()) {
       return true;
@@ -199,6 +215,7 @@ final class Retention {
     } else if (!store.deleteUnlessLocked(name)) {
       return false;
     }
+    manifests.listing().removed(name);
     settings.failPoint().reached(BackupFailPoints.AFTER_REMOVE);
     document.ifPresent(bytes -> removed.put(id, bytes));
     return true;
@@ -214,18 +231,27 @@ final class Retention {
     }
   }
 
-  /** @param deleted the backups that a dry run takes as deleted */
-  Collected collect(Duration grace, boolean dryRun, Set<String> deleted) throws IOException {
+  /** Lists the files that manifests can name. */
+  static List<StoredObject> content(ObjectStore store) throws IOException {
+    List<StoredObject> objects = new ArrayList<>();
+    for (Kind kind : Kind.values()) {
+      store.list(kind.prefix()).stream().filter(object -> Kind.isContent(object.name())).forEach(objects::add);
+    }
+    return objects;
+  }
+
+  /**
+   * @param deleted the backups that a dry run takes as deleted
+   * @param forgetMissing whether the user has given up the backups of {@link MissingManifests}
+   */
+  Collected collect(Duration grace, boolean dryRun, Set<String> deleted, boolean forgetMissing) throws IOException {
     if (!dryRun) {
       finishDeferred();
     }
     ReuseMarkers reused = new ReuseMarkers(store, settings.clock());
     Instant now = settings.clock().instant();
     Instant before = now.minus(grace);
-    List<StoredObject> objects = new ArrayList<>();
-    for (Kind kind : Kind.values()) {
-      store.list(kind.prefix()).stream().filter(object -> Kind.isContent(object.name())).forEach(objects::add);
-    }
+    List<StoredObject> objects = content(store);
     List<StoredObject> copies = manifests.stored(Manifests.DELETED);
     References references = References.read(store, manifests, deleted, now);
     // What is no manifest of a backup may be another program's.
@@ -238,13 +264,18 @@ final class Retention {
     long waitingBytes = waiting.stream().mapToLong(StoredObject::bytes).sum();
     Instant waitingUntil = waiting.stream().map(references::lastUse).max(Instant::compareTo).orElse(before).plus(grace);
     List<StoredObject> garbage = objects.stream().filter(object -> !references.hold(object, before)).toList();
+    Set<String> held = forgetMissing ? Set.of() : missing.held(objects, references, dryRun);
+    boolean refused = garbage.stream().map(StoredObject::name).anyMatch(held::contains);
+    if (dryRun && refused) {
+      throw missing.refusal();
+    }
     if (dryRun) {
       return new Collected(garbage.size(), garbage.stream().mapToLong(StoredObject::bytes).sum(), 0, waitingBytes, waitingUntil);
     }
     int count = 0;
     long bytes = 0;
     for (StoredObject object : garbage) {
-      if (!reused.protects(object.name())) {
+      if (!held.contains(object.name()) && !reused.protects(object.name())) {
         settings.failPoint().reached(BackupFailPoints.BEFORE_COLLECT);
         // A run may have sent it again since it was listed.
         Optional<StoredObject> still = store.find(object.name());
@@ -254,11 +285,19 @@ final class Retention {
         }
       }
     }
-    List<String> expired = copies.stream().filter(copy -> !copy.modified().isAfter(before)).map(StoredObject::name).filter(name -> !unreadable.contains(name)).toList();
-    ParallelRequests.forEach(store, expired, store::deleteUnlessLocked);
+    if (refused) {
+      throw missing.refusal();
+    }
+    if (forgetMissing) {
+      missing.forget();
+    }
+    if (held.isEmpty()) {
+      List<String> expired = copies.stream().filter(copy -> !copy.modified().isAfter(before)).map(StoredObject::name).filter(name -> !unreadable.contains(name)).toList();
+      ParallelRequests.forEach(store, expired, store::deleteUnlessLocked);
+      new Verifications(store).forgetDeleted(manifests);
+    }
     reused.removeExpired();
     damage.retain(objects);
-    new Verifications(store).forgetDeleted(manifests);
     return new Collected(count, bytes, store.removePartial(before), waitingBytes, waitingUntil);
   }
 }

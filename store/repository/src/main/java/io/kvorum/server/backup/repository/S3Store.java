@@ -102,11 +102,14 @@ final class S3Store implements Bucket {
     List<ObjectVersion> found = new ArrayList<>();
     ListingLimit limit = new ListingLimit(uri(""));
     try {
-      for (var version : client.listObjectVersionsPaginator(request -> request.bucket(bucket).prefix(prefix)).versions()) {
-        if (version.versionId() == null) {
-          throw new BackupException(Reason.DESTINATION_UNAVAILABLE, uri("") + ": list versions: the server sends no version IDs, so it does not support --as-of");
+      for (var page : client.listObjectVersionsPaginator(request -> request.bucket(bucket).prefix(prefix))) {
+        requireWhole("", page.isTruncated(), page.nextKeyMarker(), limit);
+        for (var version : page.versions()) {
+          if (version.versionId() == null) {
+            throw new BackupException(Reason.DESTINATION_UNAVAILABLE, uri("") + ": list versions: the server sends no version IDs, so it does not support --as-of");
+          }
+          found.add(limit.add(new ObjectVersion(listed(version.key(), version.size(), version.lastModified()), version.versionId())));
         }
-        found.add(limit.add(new ObjectVersion(new StoredObject(version.key().substring(prefix.length()), version.size(), version.lastModified()), version.versionId())));
       }
     } catch (SdkException e) {
       throw failed("list versions", "", e);
@@ -230,14 +233,36 @@ final class S3Store implements Bucket {
     List<StoredObject> found = new ArrayList<>();
     ListingLimit limit = new ListingLimit(uri(name));
     try {
-      for (S3Object object : client.listObjectsV2Paginator(request -> request.bucket(bucket).prefix(prefix + name)).contents()) {
-        found.add(limit.add(new StoredObject(object.key().substring(prefix.length()), object.size(), object.lastModified())));
+      for (var page : client.listObjectsV2Paginator(request -> request.bucket(bucket).prefix(prefix + name))) {
+        requireWhole(name, page.isTruncated(), page.nextContinuationToken(), limit);
+        for (S3Object object : page.contents()) {
+          found.add(limit.add(listed(object.key(), object.size(), object.lastModified())));
+        }
       }
     } catch (SdkException e) {
       throw failed("list", name, e);
     }
     found.sort(Comparator.comparing(StoredObject::name));
     return found;
+  }
+
+  /** The SDK takes any XML for an empty page, and a page without a token for the last one. */
+  private void requireWhole(String name, Boolean truncated, String next, ListingLimit limit) throws BackupException {
+    if (truncated == null || (truncated && (next == null || next.isEmpty()))) {
+      throw malformedListing(name);
+    }
+    limit.addPage();
+  }
+
+  private StoredObject listed(String key, Long bytes, Instant modified) throws BackupException {
+    if (key == null || !key.startsWith(prefix) || bytes == null || modified == null) {
+      throw malformedListing("");
+    }
+    return new StoredObject(key.substring(prefix.length()), bytes, modified);
+  }
+
+  private BackupException malformedListing(String name) {
+    return new BackupException(Reason.DESTINATION_UNAVAILABLE, uri(name) + ": list: the response is not a complete listing; check the endpoint and any proxy");
   }
 
   @Override

@@ -96,7 +96,7 @@ final class StorageTrust {
       throw e;
     } catch (IOException | GeneralSecurityException e) {
       throw new BackupException(
-          Reason.DESTINATION_UNAVAILABLE, "CA file " + file + ": " + FileErrors.reason(e));
+          Reason.DESTINATION_UNAVAILABLE, "CA file " + file + ": " + FileErrorText.reason(e));
     }
   }
 }

@@ -103,7 +103,7 @@ class LockedRepositoryTest {
     Repository running = open();
     BackupManifest manifest = Backups.full(running, "f", 1, 1, 2);
     now = now.plusSeconds(120);
-    assertThat(open().collect(Repository.GRACE).objects()).isZero();
+    assertThat(withoutBackups().collect(Repository.GRACE).objects()).isZero();
     running.publish(manifest);
     assertExactlyTheseAreWhole("f");
     waitDays(31);
@@ -125,7 +125,7 @@ class LockedRepositoryTest {
     waitDays(29);
     Backups.full(open(), "young", 2, 3);
     waitDays(2);
-    assertThat(open().collect(Repository.GRACE).objects()).isEqualTo(3);
+    assertThat(withoutBackups().collect(Repository.GRACE).objects()).isEqualTo(3);
   }
 
   @Test
@@ -175,5 +175,12 @@ class LockedRepositoryTest {
       delta("d" + i);
     }
     assertThat(bucket.opened).contains("backups/f60.json").doesNotContain("backups/f28.json");
+  }
+
+  /** The files of an unpublished first backup look like those of a missing manifest. */
+  private Repository withoutBackups() throws IOException {
+    Repository repository = open();
+    repository.forgetMissingManifests();
+    return repository;
   }
 }

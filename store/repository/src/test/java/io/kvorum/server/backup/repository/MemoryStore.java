@@ -10,11 +10,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /** Objects in memory, whose ages a test's clock decides. */
 final class MemoryStore implements ObjectStore {
   final Map<String, Item> items = new TreeMap<>();
   int listings;
+  /** Says which objects a listing leaves out. */
+  Predicate<String> unlisted = _ -> false;
   private final InstantSource clock;
   private final Runnable step;
 
@@ -64,7 +67,7 @@ final class MemoryStore implements ObjectStore {
   public List<StoredObject> list(String prefix) {
     listings++;
     step.run();
-    return items.keySet().stream().filter(name -> name.startsWith(prefix)).map(name -> stored(name).orElseThrow()).toList();
+    return items.keySet().stream().filter(name -> name.startsWith(prefix) && !unlisted.test(name)).map(name -> stored(name).orElseThrow()).toList();
   }
 
   @Override

@@ -20,6 +20,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The full backup of day N is fN, and all full backups share one segment. */
 class PruningTest {
@@ -313,5 +315,52 @@ class PruningTest {
           .containsExactlyInAnyOrderElementsOf(ids())
           .contains("f4");
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"backups/", "backups/f3", "backups/d3", "segments/", "log/"})
+  void anIncompleteListingNeitherBreaksAKeptBackupNorCallsItBroken(String prefix) throws IOException {
+    days(1, 3);
+    now = now.plus(Duration.ofDays(2));
+    Map<String, MemoryStore.Item> before = new TreeMap<>(memory.items);
+    memory.listings = 0;
+    prune(keepLast(2), false);
+    for (int call = memory.listings; call > 0; call--) {
+      memory.items.clear();
+      memory.items.putAll(before);
+      int failing = memory.listings + call;
+      memory.unlisted = name -> memory.listings == failing && name.startsWith(prefix);
+      assertThat(prune(keepLast(2), false).broken()).isZero();
+      memory.unlisted = _ -> false;
+      assertThat(restorable()).as("listing %d", call).contains("d2", "d3");
+    }
+  }
+
+  @Test
+  void aListingThatKeepsOmittingAKnownManifestFailsTheRun() throws IOException {
+    days(1, 3);
+    memory.unlisted = "backups/f2.json"::equals;
+    assertThatThrownBy(() -> prune(keepLast(1), false)).hasMessageContaining("listing is incomplete");
+  }
+
+  @Test
+  void aClockThatIsAheadOfTheStorageDeletesNoBackup() throws IOException {
+    days(1, 3);
+    Instant wrong = now.plus(Duration.ofDays(365));
+    Repository repository = Repository.manage(store, Backups.settings(() -> wrong, FailPoint.NONE));
+    PrunePlan week = new PrunePlan(new RetentionPolicy(0, Optional.of(Duration.ofDays(7))), UnaryOperator.identity(), true);
+    assertThatThrownBy(() -> new Pruning(repository, week, wrong).run(all -> all, Repository.GRACE, false)).hasMessageContaining("clock");
+    assertThat(restorable()).hasSize(6);
+  }
+
+  @Test
+  void theBackupWithTheLatestDataStaysAlthoughItsClockWasBehind() throws IOException {
+    days(1, 2);
+    Repository repository = open();
+    BackupManifest full = Backups.full(repository, "behind", 3 * DAY, 0);
+    long end = full.span().toIndex();
+    var span = new BackupManifest.Span(end, end, 1, end, end, Backups.EPOCH, Backups.EPOCH, 0);
+    repository.publish(Backups.manifest("behind", full.type(), span, full.previous(), full.segments(), full.log(), full.state()));
+    assertThat(prune(keepLast(1), false).deleted()).containsExactly("d1", "f1");
   }
 }

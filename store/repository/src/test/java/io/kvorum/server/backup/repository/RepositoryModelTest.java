@@ -78,7 +78,10 @@ class RepositoryModelTest {
   }
 
   private Repository open() throws IOException {
-    return Repository.openOrCreate(store, key, Backups.settings(() -> now, point -> processes.step()));
+    Repository repository = Repository.openOrCreate(store, key, Backups.settings(() -> now, point -> processes.step()));
+    // Otherwise a first backup that crashes would keep the collections from running.
+    repository.forgetMissingManifests();
+    return repository;
   }
 
   /** Hours may pass at any time, but a manifest is not half an hour on its way. */

@@ -235,8 +235,7 @@ class RepositoryTest {
       Files.delete(file);
       open(Optional.of(Backups.key(99))).close();
       assertReason(Reason.IN_USE, () -> first.publish(Backups.full(first, "f1", 1, 1)));
-      Files.delete(file);
-      open(key).close();
+      Files.write(file, RepositoryFile.create(key, false, settings().random(), now).encode());
       first.publish(Backups.full(first, "f1", 1, 1));
     }
   }

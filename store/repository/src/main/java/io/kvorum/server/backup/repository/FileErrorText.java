@@ -6,8 +6,8 @@ import java.nio.file.NoSuchFileException;
 import java.util.Objects;
 
 /** Puts exceptions of the file system into words, because they often carry nothing but a path. */
-public final class FileErrors {
-  private FileErrors() {}
+public final class FileErrorText {
+  private FileErrorText() {}
 
   /** Returns why a file could not be used, without its path. */
   public static String reason(Exception failure) {

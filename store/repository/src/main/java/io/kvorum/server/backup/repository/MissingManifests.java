@@ -1,0 +1,95 @@
+package io.kvorum.server.backup.repository;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Protects the files of backups whose manifests were moved away or are not mounted.
+ *
+ * <ol>
+ *   <li>An empty {@code backups/} is implausible beside a state file, which a full backup uploads last.
+ *   <li>All files are then held, unless the manifests of deleted backups explain each of them.
+ *   <li>A new backup would hide the evidence, so it first writes the names of these files to {@code held/}.
+ *   <li>That list ends when manifests name all its files again, or when the user gives them up.
+ * </ol>
+ */
+record MissingManifests(ObjectStore store, Manifests manifests) {
+  private static final String PREFIX = "held/";
+
+  /**
+   * Call it before a full backup is published.
+   *
+   * @param added the files that this run has created
+   */
+  void holdBefore(BackupManifest full, Set<String> added) throws IOException {
+    if (!manifests.stored(Manifests.PREFIX).isEmpty()) {
+      return;
+    }
+    List<StoredObject> earlier = Retention.content(store).stream().filter(object -> !added.contains(object.name())).toList();
+    if (!hasState(earlier)) {
+      return;
+    }
+    Set<String> unexplained = unexplained(earlier, References.read(store, manifests));
+    if (!Manifests.sizes(full).keySet().containsAll(unexplained)) {
+      byte[] names = earlier.stream().map(StoredObject::name).collect(Collectors.joining("\n")).getBytes(UTF_8);
+      store.putUnlessLocked(PREFIX + HexFormat.of().formatHex(DigestStream.sha256().digest(names)), Content.of(names));
+    }
+  }
+
+  /** Returns the names of the files that must stay, and removes the lists that have ended. */
+  Set<String> held(List<StoredObject> objects, References references, boolean dryRun) throws IOException {
+    Set<String> unexplained = unexplained(objects, references);
+    Set<String> held = new HashSet<>();
+    if (references.published().isEmpty() && !manifests.listing().wasEmptiedHere() && hasState(objects) && !unexplained.isEmpty()) {
+      objects.stream().filter(object -> !isAbandoned(object)).forEach(object -> held.add(object.name()));
+    }
+    for (String list : lists()) {
+      List<String> names = new String(manifests.document(list).orElse(new byte[0]), UTF_8).lines().toList();
+      if (names.stream().anyMatch(unexplained::contains)) {
+        held.addAll(names);
+      } else if (!dryRun) {
+        store.deleteUnlessLocked(list);
+      }
+    }
+    return held;
+  }
+
+  /** Call it before a deletion, which may leave no trace of the manifests that have come back. */
+  void removeEndedLists() throws IOException {
+    if (!lists().isEmpty()) {
+      held(Retention.content(store), References.read(store, manifests), false);
+    }
+  }
+
+  void forget() throws IOException {
+    ParallelRequests.forEach(store, lists(), store::deleteUnlessLocked);
+  }
+
+  ContentCorruptException refusal() {
+    return new ContentCorruptException(store.uri(Manifests.PREFIX), "this directory was found empty although files of backups exist, so these files are not deleted. Mount it, or put its manifests back. If those backups were never completed or are lost, run: " + manifests.command("prune --forget-missing --keep-for=99999d"));
+  }
+
+  private List<String> lists() throws IOException {
+    return store.list(PREFIX).stream().map(StoredObject::name).filter(name -> ObjectNames.isHex(name.substring(PREFIX.length()))).toList();
+  }
+
+  /** Returns whether these files show that a full backup has uploaded everything. */
+  static boolean hasState(List<StoredObject> objects) {
+    return objects.stream().anyMatch(object -> object.name().startsWith(Kind.STATE.prefix()) && !isAbandoned(object));
+  }
+
+  private static Set<String> unexplained(List<StoredObject> objects, References references) {
+    return objects.stream().filter(object -> !isAbandoned(object)).map(StoredObject::name)
+        .filter(name -> !references.published().contains(name) && !references.released().containsKey(name)).collect(Collectors.toSet());
+  }
+
+  private static boolean isAbandoned(StoredObject object) {
+    return object.modified().equals(Repository.ABANDONED);
+  }
+}
