@@ -46,7 +46,10 @@ public final class BackupPruneCommand extends RepositoryCommand {
               + " several clusters' backups")
   private String cluster;
 
-  @Option(names = "--forget-missing", description = "also delete the files that are kept because the directory backups/ was found empty")
+  @Option(
+      names = "--forget-missing",
+      description =
+          "also delete the files that are kept because the directory backups/ was found empty")
   private boolean forgetMissing;
 
   private final FailPoint failPoint;
@@ -70,9 +73,9 @@ public final class BackupPruneCommand extends RepositoryCommand {
         Repository.manage(
             destination.openForWriting(environment, failPoint), destination.settings(failPoint))) {
       if (forgetMissing) {
-repository.forgetMissingManifests();
-}
-Pruning.Result result =
+        repository.forgetMissingManifests();
+      }
+      Pruning.Result result =
           new Pruning(repository, plan, Instant.now())
               .run(
                   all -> ChainSelector.oneCluster(all, Optional.ofNullable(cluster), ""),

@@ -153,7 +153,7 @@ public final class BackupRunCommand extends ClusterBackupCommand {
           "verified", !verifyAfter.isZero() && verifyIfDue(repository, backup, verifyAfter));
       report(Map.of(Gauge.LAST_SUCCESS, backup.manifest().completedAt().getEpochSecond()));
       plan.requireClockOfCluster(backup.manifest());
-Pruning.Result pruned = new Pruning(repository, plan, Instant.now()).run(scope, grace, false);
+      Pruning.Result pruned = new Pruning(repository, plan, Instant.now()).run(scope, grace, false);
       result.add("pruned", RetentionOptions.report(pruned, false, line -> tell("%s", line)));
       report(Map.of(Gauge.BROKEN, (long) pruned.broken(), Gauge.RUN_SUCCESS, 1L));
     }
@@ -296,7 +296,10 @@ Pruning.Result pruned = new Pruning(repository, plan, Instant.now()).run(scope, 
     } catch (IOException failed) {
       if (metricsFailure.isEmpty()) {
         err.println(
-            "backup run: warning: cannot write " + metricsFile + ": " + FileErrorText.reason(failed));
+            "backup run: warning: cannot write "
+                + metricsFile
+                + ": "
+                + FileErrorText.reason(failed));
       }
       metricsFailure = Optional.of(failed);
     }

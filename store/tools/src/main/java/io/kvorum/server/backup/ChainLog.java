@@ -64,7 +64,7 @@ final class ChainLog {
         && Arrays.equals(one.data(), other.data());
   }
 
-  private List<Entry> read(BackupManifest.LogChunk chunk) throws IOException {
+  List<Entry> read(BackupManifest.LogChunk chunk) throws IOException {
     List<Entry> entries = new ArrayList<>();
     LogChunks.read(new ByteArrayInputStream(Restoring.readWhole(repository, chunk)), entries::add);
     return entries;

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 
 /** Adds the path and the space needed to the operating system's error for a full disk. */
 public final class DiskFullErrors {
-  
+
   private static final long MIB = 1 << 20;
 
   private DiskFullErrors() {}
@@ -36,24 +36,34 @@ public final class DiskFullErrors {
    */
   public static IOException explain(
       IOException failure, Object place, String work, long bytes, String option) {
-    return FileErrors.isDiskFull(failure) ? new IOException(message(place, work, bytes, "", option), failure) : failure;
+    return FileErrors.isDiskFull(failure)
+        ? new IOException(message(place, work, bytes, "", option), failure)
+        : failure;
   }
 
   /** Returns the failure of a backup, explained if the destination's disk was full. */
   static BackupException ofDestination(BackupException failure, String location, long bytes) {
     String how = " with kvorum backup prune or delete";
-    return FileErrors.isDiskFull(failure) ? new BackupException(failure.reason(), message(location, "a full backup", bytes, how, "--destination"), failure) : failure;
+    return FileErrors.isDiskFull(failure)
+        ? new BackupException(
+            failure.reason(),
+            message(location, "a full backup", bytes, how, "--destination"),
+            failure)
+        : failure;
   }
 
   private static String message(Object place, String work, long bytes, String how, String option) {
     return "no space left on the device of %s: %s needs about %d MiB there; free some space%s, or choose another %s"
-        .formatted(place instanceof Path path ? path.toAbsolutePath() : place, work, Math.ceilDiv(bytes, MIB), how, option);
+        .formatted(
+            place instanceof Path path ? path.toAbsolutePath() : place,
+            work,
+            Math.ceilDiv(bytes, MIB),
+            how,
+            option);
   }
 
   /** Returns the space that it takes to import a file of so many bytes. */
   public static long restoredBytes(long bytes) {
     return 2 * bytes + Restoring.RESERVE_BYTES;
   }
-
-  
 }

@@ -20,6 +20,7 @@ import io.kvorum.server.lease.Lessor;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 
 /** Applies the log of a chain to a store, as a member does, and stops where the target is reached. */
 final class LogReplay {
@@ -32,11 +33,14 @@ final class LogReplay {
   private final Lessor leases = new Lessor(System::nanoTime);
   private final Machine machine;
   private final Target target;
+  private final Map<Long, Long> revisions;
   private long term;
   private long bytes;
   private int batched;
 
-  LogReplay(MvccStore store, Genesis genesis, Target target) {
+  /** @param revisions gets the revision after each entry whose index is one of its keys */
+  LogReplay(MvccStore store, Genesis genesis, Target target, Map<Long, Long> revisions) {
+    this.revisions = revisions;
     this.store = store;
     this.members = new Members(genesis);
     this.machine = new Machine(new Machine.Parts(store, leases, members, new Alarms(), new AuthState(), standby), WaitingCalls.NONE, List.of());
@@ -76,8 +80,9 @@ final class LogReplay {
     }
     term = entry.term();
     bytes += entry.sizeBytes();
-    if (++batched >= batch) {
+    if (++batched >= batch || revisions.containsKey(entry.index())) {
       publish();
+      revisions.replace(entry.index(), store.revision());
       return !reached();
     }
     return true;

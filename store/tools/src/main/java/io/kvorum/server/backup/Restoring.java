@@ -32,6 +32,7 @@ import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -64,6 +65,7 @@ public final class Restoring {
   private final PrintStream err;
   private final WorkListener listener;
   private final RestoreProgress work;
+  private final Map<Long, Long> revisions = new HashMap<>();
 
   /**
    * What came of it.
@@ -101,12 +103,7 @@ public final class Restoring {
     Chain needed = upToTarget();
     if (!(target instanceof Target.Latest) && needed.backups().size() > 1) {
       err.println("checking the chain up to the end of backup " + needed.last().id() + " first");
-      Files.createDirectories(received);
-      try {
-        new Restoring(repository, needed, new Target.Latest(), err, listener).build(received.resolve("store"), received.resolve("received"));
-      } finally {
-        FileTrees.delete(received);
-      }
+      new Restoring(repository, needed, new Target.Latest(), err, listener).buildAndDiscard(received);
     }
     Restored restored = new Restoring(repository, needed, target, err, listener).build(store, received);
     if (restored.state().getStandby().getSeeding()) {
@@ -118,6 +115,27 @@ public final class Restoring {
           "the cluster was never at " + target + ", because a reseed or a forced promotion skipped it; choose revision " + restored.revision() + ", or one from before that event");
     }
     return restored;
+  }
+
+  /** Returns the revision after each of these entries of a chain, by index. Only a replay shows it. */
+  static Map<Long, Long> revisionsAt(Repository repository, Chain chain, List<Long> indexes, Path scratch, PrintStream err, WorkListener work) throws IOException {
+    long last = indexes.stream().max(Long::compare).orElse(0L);
+    Chain needed = new Chain(chain.backups().stream().takeWhile(backup -> backup.manifest().span().fromIndex() < last).toList());
+    Restoring replay = new Restoring(repository, needed, new Target.Latest(), err, work);
+    indexes.forEach(index -> replay.revisions.put(index, chain.full().manifest().span().fromRevision()));
+    if (!needed.backups().isEmpty()) {
+      replay.buildAndDiscard(scratch);
+    }
+    return replay.revisions;
+  }
+
+  private void buildAndDiscard(Path scratch) throws IOException {
+    Files.createDirectories(scratch);
+    try {
+      build(scratch.resolve("store"), scratch.resolve("received"));
+    } finally {
+      FileTrees.delete(scratch);
+    }
   }
 
   /** The chain up to the backup in which the replay stops. */
@@ -194,7 +212,7 @@ public final class Restoring {
   }
 
   private Restored replay(MvccStore store, io.kvorum.protocol.internal.Genesis genesis) throws IOException {
-    LogReplay replay = new LogReplay(store, Genesis.of(genesis), target);
+    LogReplay replay = new LogReplay(store, Genesis.of(genesis), target, revisions);
     Progress progress = Progress.unattended(err, "log", chain.log().stream().mapToLong(BackupManifest.LogChunk::bytes).sum(), System::nanoTime);
     for (PublishedBackup backup : chain.backups()) {
       if (target instanceof Target.Latest && backup.equals(chain.last()) && compactsAfterDeltas()) {

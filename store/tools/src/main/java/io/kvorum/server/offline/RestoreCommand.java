@@ -3,6 +3,7 @@ package io.kvorum.server.offline;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.kvorum.client.LimitedInput;
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.mvcc.FailPoint;
 import io.kvorum.protocol.internal.MachineState;
 import io.kvorum.server.auth.RootPassword;
@@ -12,6 +13,7 @@ import io.kvorum.server.backup.InputAdvice;
 import io.kvorum.server.backup.RepositoryCommand;
 import io.kvorum.server.backup.Restoring;
 import io.kvorum.server.backup.Selection;
+import io.kvorum.server.backup.TimeCheck;
 import io.kvorum.server.backup.repository.PublishedBackup;
 import io.kvorum.server.backup.repository.Repository;
 import io.kvorum.server.base.TextFile;
@@ -25,7 +27,6 @@ import io.kvorum.server.runtime.ProgressPorts;
 import io.kvorum.server.runtime.StagedDirectory;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Map;
@@ -121,7 +122,7 @@ public final class RestoreCommand extends RepositoryCommand {
   /** The result of the run that did just this; null when there was none. */
   private JsonObject done(Path dataDir, Genesis genesis) throws IOException {
     Path note = dataDir.resolve("member").resolve(NOTE);
-    if (!Files.exists(note)) {
+    if (!CheckedFiles.exists(note)) {
       return null;
     }
     String[] lines = LimitedInput.readString(note, LimitedInput.TEXT_BYTES_MAX).split("\n", 2);
@@ -133,7 +134,7 @@ public final class RestoreCommand extends RepositoryCommand {
   }
 
   private JsonObject restore(Path dataDir, Genesis genesis) throws IOException, DataDirectory.RefusedException {
-    if (walDir != null && Files.isDirectory(walDir) && DataDirectory.hasVisibleFiles(walDir)) {
+    if (walDir != null && CheckedFiles.isDirectory(walDir) && DataDirectory.hasVisibleFiles(walDir)) {
       throw new DataDirectory.RefusedException("--wal-dir " + walDir + " is not empty");
     }
     try (Repository repository = Repository.open(destination.open(environment, FailPoint.NONE), destination.key(), destination.settings(FailPoint.NONE))) {
@@ -141,6 +142,8 @@ public final class RestoreCommand extends RepositoryCommand {
       err.println("restore: reading backup " + selection.chain().last().id() + " of " + selection.history().name());
       try (ProgressPorts ports = ProgressPorts.ofCommand(Activity.RESTORING, environment);
           StagedDirectory staged = StagedDirectory.create(dataDir)) {
+        TimeCheck.Result checked = TimeCheck.run(repository, selection, id != null, staged.received(), err, ports.progress());
+        selection = checked.selection();
         Restoring.Restored restored = new Restoring(repository, selection.chain(), selection.target(), err, ports.progress()).run(staged.store(), staged.received());
         if (id == null) {
           ForkCheck.run(repository, selection, restored.index(), err);
@@ -148,9 +151,11 @@ public final class RestoreCommand extends RepositoryCommand {
         long begins = Restoring.found(staged.store(), withRootPassword(restored, genesis), genesis, selection.history().origin(), bumpPast(selection.history().backups(), restored.revision()), markCompacted);
         JsonObject json = json(selection.chain().last().id(), restored, begins, genesis);
         json.addProperty("unreadableManifests", selection.unreadableManifests());
+        checked.warning().ifPresent(warning -> json.addProperty("timeWarning", warning));
         staged.note(NOTE, asked(genesis) + "\n" + json);
         staged.finish(genesis.withInitialState(InitialState.digest(staged.store(), restored.hash().hash())));
         tell(dataDir, json);
+        checked.warning().ifPresent(warning -> err.println("restore: warning: " + warning));
         return json;
       } catch (IOException failed) {
         throw DiskFullErrors.explain(failed, dataDir, selection.chain(), "--data-dir");

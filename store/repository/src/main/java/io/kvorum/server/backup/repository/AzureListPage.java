@@ -26,13 +26,13 @@ record AzureListPage(List<ObjectVersion> blobs, String nextMarker) {
     List<ObjectVersion> blobs = new ArrayList<>();
     Map<String, String> fields = new HashMap<>();
     boolean hasList = false;
-try {
+    try {
       XMLStreamReader reader = factory.createXMLStreamReader(new ByteArrayInputStream(xml));
       reader.nextTag();
       // Another document must not pass for an empty list, which would make all files garbage.
       reader.require(XMLStreamReader.START_ELEMENT, null, "EnumerationResults");
       while (reader.next() != XMLStreamReader.END_DOCUMENT) {
-hasList |= reader.isStartElement() && reader.getLocalName().equals("Blobs");
+        hasList |= reader.isStartElement() && reader.getLocalName().equals("Blobs");
         if (reader.isStartElement() && FIELDS.contains(reader.getLocalName())) {
           fields.put(reader.getLocalName(), reader.getElementText());
         } else if (reader.isEndElement() && reader.getLocalName().equals("Blob")) {
@@ -47,9 +47,9 @@ hasList |= reader.isStartElement() && reader.getLocalName().equals("Blobs");
       throw new IllegalArgumentException("not a list of blobs", e);
     }
     if (!hasList) {
-throw new IllegalArgumentException("not a list of blobs");
-}
-return new AzureListPage(blobs, fields.getOrDefault("NextMarker", ""));
+      throw new IllegalArgumentException("not a list of blobs");
+    }
+    return new AzureListPage(blobs, fields.getOrDefault("NextMarker", ""));
   }
 
   private static ObjectVersion blob(Map<String, String> fields, String prefix) {

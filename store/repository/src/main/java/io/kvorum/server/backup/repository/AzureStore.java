@@ -25,7 +25,6 @@ final class AzureStore implements Bucket {
   private static final String LOCK_MODE = "x-ms-immutability-policy-mode";
   private static final String MISSING = "BlobNotFound";
   private static final int UPLOADS_MAX = 3;
-  
 
   /** Azure needs two digits for the day, which the JDK's RFC 1123 format does not write. */
   private static final DateTimeFormatter HTTP_DATE =
@@ -182,7 +181,7 @@ final class AzureStore implements Bucket {
     List<ObjectVersion> found = new ArrayList<>();
     ListingLimit limit = new ListingLimit(uri(name));
     while (true) {
-limit.addPage();
+      limit.addPage();
       RestResponse response = require(send("list", name, request));
       AzureListPage page =
           response.parse(() -> AzureListPage.parse(response.http().body(), prefix));
@@ -206,7 +205,8 @@ limit.addPage();
 
   @Override
   public Optional<ObjectLock> lock(String name) throws IOException {
-    RestResponse response = require(send("read the lock", name, blob("HEAD", name))).requireObject();
+    RestResponse response =
+        require(send("read the lock", name, blob("HEAD", name))).requireObject();
     if (!response.header(LOCK_UNTIL).isEmpty()) {
       String mode = response.header(LOCK_MODE).equalsIgnoreCase("locked") ? "Locked" : "Unlocked";
       return Optional.of(

@@ -53,7 +53,10 @@ final class BrokenBackups {
         Optional<Defect> problem;
         if (previous.isPresent() && !byLink.containsKey(previous.get())) {
           problem =
-              Optional.of(new Defect("the manifest of backup " + previous.get().id() + " is missing or damaged", true));
+              Optional.of(
+                  new Defect(
+                      "the manifest of backup " + previous.get().id() + " is missing or damaged",
+                      true));
         } else {
           problem = previous.flatMap(link -> problems.get(link.id()));
         }
@@ -79,7 +82,8 @@ final class BrokenBackups {
         return Optional.of(new Defect(file + " is missing", true));
       }
       if (found != expected) {
-        return Optional.of(new Defect(file + " has " + found + " bytes instead of " + expected, false));
+        return Optional.of(
+            new Defect(file + " has " + found + " bytes instead of " + expected, false));
       }
       if (damage.isNoted(name)) {
         return Optional.of(new Defect(file + " is damaged", false));

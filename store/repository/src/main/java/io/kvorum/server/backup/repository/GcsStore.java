@@ -29,9 +29,10 @@ final class GcsStore implements Bucket {
   private static final int NOT_FOUND = 404;
   private static final int GONE = 410;
   private static final int SESSIONS_MAX = 3;
-  
-  private static final Set<String> PAGE_FIELDS = Set.of("kind", "items", "prefixes", "nextPageToken");
-private static final String JSON = "application/json";
+
+  private static final Set<String> PAGE_FIELDS =
+      Set.of("kind", "items", "prefixes", "nextPageToken");
+  private static final String JSON = "application/json";
   private static final Pattern REASON = Pattern.compile("\"reason\":\\s*\"(\\w{1,60})\"");
 
   /** Google also reports locks with the general reason "forbidden". */
@@ -230,16 +231,16 @@ private static final String JSON = "application/json";
     List<ObjectVersion> found = new ArrayList<>();
     ListingLimit limit = new ListingLimit(uri(name));
     while (true) {
-limit.addPage();
+      limit.addPage();
       List<ObjectVersion> items = new ArrayList<>();
       String next =
           require(send("list", name, request))
               .json(
                   json -> {
                     if (!PAGE_FIELDS.containsAll(json.keySet())) {
-throw new IllegalArgumentException("not a list of objects");
-}
-if (json.has("items")) {
+                      throw new IllegalArgumentException("not a list of objects");
+                    }
+                    if (json.has("items")) {
                       json.getAsJsonArray("items")
                           .forEach(item -> items.add(version(item.getAsJsonObject())));
                     }
@@ -353,7 +354,10 @@ if (json.has("items")) {
 
   /** Only the message tells a missing object from a missing bucket, or from a proxy's page. */
   private static boolean isMissing(RestResponse response) {
-    return response.status() == NOT_FOUND && !response.text().contains("bucket does not exist") && (response.text().contains("No such object") || !response.text().stripLeading().startsWith("<"));
+    return response.status() == NOT_FOUND
+        && !response.text().contains("bucket does not exist")
+        && (response.text().contains("No such object")
+            || !response.text().stripLeading().startsWith("<"));
   }
 
   private static RestResponse require(RestResponse response) throws BackupException {

@@ -33,7 +33,8 @@ final class ListingLimit {
   /** Counts a page, because empty ones could follow each other forever. */
   void addPage() throws BackupException {
     if (++pages > PAGES_MAX) {
-      throw new BackupException(Reason.DESTINATION_UNAVAILABLE, uri + ": the list has more than " + PAGES_MAX + " pages");
+      throw new BackupException(
+          Reason.DESTINATION_UNAVAILABLE, uri + ": the list has more than " + PAGES_MAX + " pages");
     }
   }
 

@@ -26,7 +26,8 @@ final class ManifestListing {
 
   List<StoredObject> read() throws IOException {
     for (int attempt = 1; ; attempt++) {
-      List<StoredObject> listed = store.list(Manifests.PREFIX).stream().filter(Manifests::isManifest).toList();
+      List<StoredObject> listed =
+          store.list(Manifests.PREFIX).stream().filter(Manifests::isManifest).toList();
       Set<String> omitted = new TreeSet<>(expected);
       for (StoredObject object : listed) {
         omitted.remove(object.name());
@@ -37,7 +38,11 @@ final class ManifestListing {
         return listed;
       }
       if (attempt == ATTEMPTS_MAX) {
-        throw new BackupException(Reason.DESTINATION_UNAVAILABLE, store.uri(existing.get()) + ": the listing is incomplete, because it lacks this file; check the storage and any proxy, and run the command again");
+        throw new BackupException(
+            Reason.DESTINATION_UNAVAILABLE,
+            store.uri(existing.get())
+                + ": the listing is incomplete, because it lacks this file; check the storage and"
+                + " any proxy, and run the command again");
       }
     }
   }

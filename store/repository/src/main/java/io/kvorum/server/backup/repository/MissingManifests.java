@@ -13,9 +13,11 @@ import java.util.stream.Collectors;
  * Protects the files of backups whose manifests were moved away or are not mounted.
  *
  * <ol>
- *   <li>An empty {@code backups/} is implausible beside a state file, which a full backup uploads last.
+ *   <li>An empty {@code backups/} is implausible beside a state file, which a full backup uploads
+ *       last.
  *   <li>All files are then held, unless the manifests of deleted backups explain each of them.
- *   <li>A new backup would hide the evidence, so it first writes the names of these files to {@code held/}.
+ *   <li>A new backup would hide the evidence, so it first writes the names of these files to {@code
+ *       held/}.
  *   <li>That list ends when manifests name all its files again, or when the user gives them up.
  * </ol>
  */
@@ -31,26 +33,40 @@ record MissingManifests(ObjectStore store, Manifests manifests) {
     if (!manifests.stored(Manifests.PREFIX).isEmpty()) {
       return;
     }
-    List<StoredObject> earlier = Retention.content(store).stream().filter(object -> !added.contains(object.name())).toList();
+    List<StoredObject> earlier =
+        Retention.content(store).stream().filter(object -> !added.contains(object.name())).toList();
     if (!hasState(earlier)) {
       return;
     }
     Set<String> unexplained = unexplained(earlier, References.read(store, manifests));
     if (!Manifests.sizes(full).keySet().containsAll(unexplained)) {
-      byte[] names = earlier.stream().map(StoredObject::name).collect(Collectors.joining("\n")).getBytes(UTF_8);
-      store.putUnlessLocked(PREFIX + HexFormat.of().formatHex(DigestStream.sha256().digest(names)), Content.of(names));
+      byte[] names =
+          earlier.stream()
+              .map(StoredObject::name)
+              .collect(Collectors.joining("\n"))
+              .getBytes(UTF_8);
+      store.putUnlessLocked(
+          PREFIX + HexFormat.of().formatHex(DigestStream.sha256().digest(names)),
+          Content.of(names));
     }
   }
 
   /** Returns the names of the files that must stay, and removes the lists that have ended. */
-  Set<String> held(List<StoredObject> objects, References references, boolean dryRun) throws IOException {
+  Set<String> held(List<StoredObject> objects, References references, boolean dryRun)
+      throws IOException {
     Set<String> unexplained = unexplained(objects, references);
     Set<String> held = new HashSet<>();
-    if (references.published().isEmpty() && !manifests.listing().wasEmptiedHere() && hasState(objects) && !unexplained.isEmpty()) {
-      objects.stream().filter(object -> !isAbandoned(object)).forEach(object -> held.add(object.name()));
+    if (references.published().isEmpty()
+        && !manifests.listing().wasEmptiedHere()
+        && hasState(objects)
+        && !unexplained.isEmpty()) {
+      objects.stream()
+          .filter(object -> !isAbandoned(object))
+          .forEach(object -> held.add(object.name()));
     }
     for (String list : lists()) {
-      List<String> names = new String(manifests.document(list).orElse(new byte[0]), UTF_8).lines().toList();
+      List<String> names =
+          new String(manifests.document(list).orElse(new byte[0]), UTF_8).lines().toList();
       if (names.stream().anyMatch(unexplained::contains)) {
         held.addAll(names);
       } else if (!dryRun) {
@@ -72,21 +88,35 @@ record MissingManifests(ObjectStore store, Manifests manifests) {
   }
 
   ContentCorruptException refusal() {
-    return new ContentCorruptException(store.uri(Manifests.PREFIX), "this directory was found empty although files of backups exist, so these files are not deleted. Mount it, or put its manifests back. If those backups were never completed or are lost, run: " + manifests.command("prune --forget-missing --keep-for=99999d"));
+    return new ContentCorruptException(
+        store.uri(Manifests.PREFIX),
+        "this directory was found empty although files of backups exist, so these files are not"
+            + " deleted. Mount it, or put its manifests back. If those backups were never completed"
+            + " or are lost, run: "
+            + manifests.command("prune --forget-missing --keep-for=99999d"));
   }
 
   private List<String> lists() throws IOException {
-    return store.list(PREFIX).stream().map(StoredObject::name).filter(name -> ObjectNames.isHex(name.substring(PREFIX.length()))).toList();
+    return store.list(PREFIX).stream()
+        .map(StoredObject::name)
+        .filter(name -> ObjectNames.isHex(name.substring(PREFIX.length())))
+        .toList();
   }
 
   /** Returns whether these files show that a full backup has uploaded everything. */
   static boolean hasState(List<StoredObject> objects) {
-    return objects.stream().anyMatch(object -> object.name().startsWith(Kind.STATE.prefix()) && !isAbandoned(object));
+    return objects.stream()
+        .anyMatch(object -> object.name().startsWith(Kind.STATE.prefix()) && !isAbandoned(object));
   }
 
   private static Set<String> unexplained(List<StoredObject> objects, References references) {
-    return objects.stream().filter(object -> !isAbandoned(object)).map(StoredObject::name)
-        .filter(name -> !references.published().contains(name) && !references.released().containsKey(name)).collect(Collectors.toSet());
+    return objects.stream()
+        .filter(object -> !isAbandoned(object))
+        .map(StoredObject::name)
+        .filter(
+            name ->
+                !references.published().contains(name) && !references.released().containsKey(name))
+        .collect(Collectors.toSet());
   }
 
   private static boolean isAbandoned(StoredObject object) {

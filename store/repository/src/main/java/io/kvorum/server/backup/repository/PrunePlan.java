@@ -71,7 +71,10 @@ public record PrunePlan(
             chain -> chain.getFirst().manifest().startedAt(),
             periodStart)
         .forEach(covered::addAll);
-    Comparator<PublishedBackup> byProgress = Comparator.comparing(usable::test).thenComparingLong(backup -> backup.manifest().span().toIndex()).thenComparing(BY_AGE);
+    Comparator<PublishedBackup> byProgress =
+        Comparator.comparing(usable::test)
+            .thenComparingLong(backup -> backup.manifest().span().toIndex())
+            .thenComparing(BY_AGE);
     histories.forEach(history -> covered.add(Collections.max(history.backups(), byProgress)));
     return ChainRetention.deletable(
         chains,
@@ -89,8 +92,16 @@ public record PrunePlan(
    * @param taken a backup that this machine has just taken from a member with a leader
    */
   public void requireClockOfCluster(BackupManifest taken) throws BackupException {
-    if (policy.keepFor().isPresent() && taken.startedAt().isAfter(taken.span().toTime().plus(CLOCK_SKEW_MAX))) {
-      throw new BackupException(Reason.FAILED, "backup %s is complete, but nothing was pruned, because the clock of this machine showed %s and that of member %s %s; correct the wrong clock".formatted(taken.id(), taken.startedAt(), taken.source().memberName(), taken.span().toTime()));
+    if (policy.keepFor().isPresent()
+        && taken.startedAt().isAfter(taken.span().toTime().plus(CLOCK_SKEW_MAX))) {
+      throw new BackupException(
+          Reason.FAILED,
+          "backup %s is complete, but nothing was pruned, because the clock of this machine showed %s and that of member %s %s; correct the wrong clock"
+              .formatted(
+                  taken.id(),
+                  taken.startedAt(),
+                  taken.source().memberName(),
+                  taken.span().toTime()));
     }
   }
 

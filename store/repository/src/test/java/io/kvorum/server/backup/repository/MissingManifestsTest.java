@@ -21,23 +21,25 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A repository with two backups, whose files are older than the grace period. */
 class MissingManifestsTest {
   @TempDir Path elsewhere;
-private Path root;
+  private Path root;
   private List<String> files;
 
   @BeforeEach
   void takeBackups() throws IOException {
-root = elsewhere.resolve("repository");
+    root = elsewhere.resolve("repository");
     Repository repository = open();
     PublishedBackup full = repository.publish(Backups.full(repository, "f1", 1, 1, 2));
     repository.publish(Backups.delta(repository, "d1", new Chain(List.of(full))));
     files = Backups.content(root);
     for (String file : files) {
-      Files.setLastModifiedTime(root.resolve(file), FileTime.from(Instant.now().minus(Duration.ofDays(2))));
+      Files.setLastModifiedTime(
+          root.resolve(file), FileTime.from(Instant.now().minus(Duration.ofDays(2))));
     }
   }
 
   private Repository open() throws IOException {
-    return Repository.openOrCreate(new FolderStore(root, FailPoint.NONE), Optional.empty(), Settings.of(RateLimit.NONE));
+    return Repository.openOrCreate(
+        new FolderStore(root, FailPoint.NONE), Optional.empty(), Settings.of(RateLimit.NONE));
   }
 
   private Path moveAway(String name) throws IOException {
@@ -62,7 +64,8 @@ root = elsewhere.resolve("repository");
       case "file" -> Files.createFile(backups);
       default -> {}
     }
-    assertThatThrownBy(() -> open().collect(Duration.ZERO)).hasMessageContaining(backups.toString());
+    assertThatThrownBy(() -> open().collect(Duration.ZERO))
+        .hasMessageContaining(backups.toString());
     Files.deleteIfExists(backups);
     putManifestsBack();
     assertThat(Backups.content(root)).isEqualTo(files);
@@ -82,8 +85,10 @@ root = elsewhere.resolve("repository");
     Repository repository = open();
     // It has the same state as f1, as in an idle cluster.
     repository.publish(Backups.full(repository, "f2", 1, 1));
-    Path garbage = root.resolve(Kind.LOG.object(repository.put(Kind.LOG, Content.of(new byte[1])).hex()));
-    assertThatThrownBy(() -> open().collect(Duration.ZERO)).hasMessageContaining("--forget-missing");
+    Path garbage =
+        root.resolve(Kind.LOG.object(repository.put(Kind.LOG, Content.of(new byte[1])).hex()));
+    assertThatThrownBy(() -> open().collect(Duration.ZERO))
+        .hasMessageContaining("--forget-missing");
     assertThat(garbage).doesNotExist();
 
     putManifestsBack();

@@ -319,7 +319,8 @@ class PruningTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"backups/", "backups/f3", "backups/d3", "segments/", "log/"})
-  void anIncompleteListingNeitherBreaksAKeptBackupNorCallsItBroken(String prefix) throws IOException {
+  void anIncompleteListingNeitherBreaksAKeptBackupNorCallsItBroken(String prefix)
+      throws IOException {
     days(1, 3);
     now = now.plus(Duration.ofDays(2));
     Map<String, MemoryStore.Item> before = new TreeMap<>(memory.items);
@@ -340,7 +341,8 @@ class PruningTest {
   void aListingThatKeepsOmittingAKnownManifestFailsTheRun() throws IOException {
     days(1, 3);
     memory.unlisted = "backups/f2.json"::equals;
-    assertThatThrownBy(() -> prune(keepLast(1), false)).hasMessageContaining("listing is incomplete");
+    assertThatThrownBy(() -> prune(keepLast(1), false))
+        .hasMessageContaining("listing is incomplete");
   }
 
   @Test
@@ -348,8 +350,14 @@ class PruningTest {
     days(1, 3);
     Instant wrong = now.plus(Duration.ofDays(365));
     Repository repository = Repository.manage(store, Backups.settings(() -> wrong, FailPoint.NONE));
-    PrunePlan week = new PrunePlan(new RetentionPolicy(0, Optional.of(Duration.ofDays(7))), UnaryOperator.identity(), true);
-    assertThatThrownBy(() -> new Pruning(repository, week, wrong).run(all -> all, Repository.GRACE, false)).hasMessageContaining("clock");
+    PrunePlan week =
+        new PrunePlan(
+            new RetentionPolicy(0, Optional.of(Duration.ofDays(7))),
+            UnaryOperator.identity(),
+            true);
+    assertThatThrownBy(
+            () -> new Pruning(repository, week, wrong).run(all -> all, Repository.GRACE, false))
+        .hasMessageContaining("clock");
     assertThat(restorable()).hasSize(6);
   }
 
@@ -360,7 +368,15 @@ class PruningTest {
     BackupManifest full = Backups.full(repository, "behind", 3 * DAY, 0);
     long end = full.span().toIndex();
     var span = new BackupManifest.Span(end, end, 1, end, end, Backups.EPOCH, Backups.EPOCH, 0);
-    repository.publish(Backups.manifest("behind", full.type(), span, full.previous(), full.segments(), full.log(), full.state()));
+    repository.publish(
+        Backups.manifest(
+            "behind",
+            full.type(),
+            span,
+            full.previous(),
+            full.segments(),
+            full.log(),
+            full.state()));
     assertThat(prune(keepLast(1), false).deleted()).containsExactly("d1", "f1");
   }
 }
