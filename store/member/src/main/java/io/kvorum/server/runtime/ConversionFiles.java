@@ -3,6 +3,7 @@ package io.kvorum.server.runtime;
 import static io.kvorum.client.ShellWords.quote;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.raft.FailPoint;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.server.base.FileTrees;
@@ -21,6 +22,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -92,14 +94,14 @@ final class ConversionFiles {
   /** Whether etcd's files are all that is here. {@link EtcdDirectoryGuard} refuses mixtures. */
   boolean holdsOnlyEtcd() throws IOException {
     Path database = snap().resolve("db");
-    return !Files.exists(member.resolve("genesis"))
-        && Files.exists(database)
+    return !CheckedFiles.exists(member.resolve("genesis"))
+        && CheckedFiles.exists(database)
         && (!EtcdWalDirectory.list(etcdWal()).isEmpty() || EtcdDatabase.holdsData(database));
   }
 
   /** Whether a conversion was committed, but not all files are in their places yet. */
-  boolean isInterrupted() {
-    return Files.isDirectory(committed());
+  boolean isInterrupted() throws IOException {
+    return CheckedFiles.isDirectory(committed());
   }
 
   /** Refuses what would make the moves fail after the commit. */
@@ -114,7 +116,7 @@ final class ConversionFiles {
               + ", which may lack the last writes");
     }
     for (Path directory : etcdDirectories()) {
-      if (!Files.isSymbolicLink(directory) && MountPoints.contains(directory)) {
+      if (!CheckedFiles.isSymbolicLink(directory) && MountPoints.contains(directory)) {
         throw new RefusedFileException(
             directory
                 + " is a mount point, so it cannot be set aside, and Kvorum would keep its data on"
@@ -134,17 +136,16 @@ final class ConversionFiles {
     }
   }
 
-  private List<Path> etcdDirectories() {
-    return Stream.of(member.resolve("wal"), snap())
+  private List<Path> etcdDirectories() throws IOException {
+    return list(member, Set.of("wal", "snap")::contains).reversed().stream()
         .filter(directory -> !directory.equals(log))
-        .filter(directory -> Files.exists(directory, LinkOption.NOFOLLOW_LINKS))
         .toList();
   }
 
   /** Deletes what an attempt has staged. */
   void discard() throws IOException {
     for (Path staging : List.of(stagedLog(), member.resolve(STAGING))) {
-      if (Files.exists(staging)) {
+      if (CheckedFiles.exists(staging)) {
         FileTrees.delete(staging);
       }
     }
@@ -177,17 +178,18 @@ final class ConversionFiles {
     try (lock) {
       requireSameLog();
       new EtcdDirectoryGuard(root, log).guard();
-      if (separateLog && Files.exists(stagedLog())) {
+      if (separateLog && CheckedFiles.exists(stagedLog())) {
         moveInto(log.resolve(SET_ASIDE), list(log, EtcdWalDirectory::isEtcdFile));
         moveInto(log, list(stagedLog(), any -> true));
         delete(stagedLog());
       }
       moveInto(member, list(committed(), any -> true));
       // If etcd 3.5 was started meanwhile, it has created these anew before it met the guard.
+      List<Path> kept = CheckedFiles.list(member.resolve(SET_ASIDE));
       moveInto(
           member.resolve(SET_ASIDE),
           etcdDirectories().stream()
-              .filter(old -> !Files.exists(member.resolve(SET_ASIDE).resolve(old.getFileName())))
+              .filter(old -> !kept.contains(member.resolve(SET_ASIDE).resolve(old.getFileName())))
               .toList());
       delete(committed());
     }
@@ -200,7 +202,7 @@ final class ConversionFiles {
         known == null
             ? !separateLog
             : known.equals(log)
-                && (Files.exists(stagedLog()) || !list(log, SegmentedLog::isOwn).isEmpty());
+                && (CheckedFiles.exists(stagedLog()) || !list(log, SegmentedLog::isOwn).isEmpty());
     if (!same) {
       throw new DataDirectory.RefusedException(
           "the conversion of "
@@ -283,12 +285,9 @@ final class ConversionFiles {
   }
 
   private static List<Path> list(Path directory, Predicate<String> name) throws IOException {
-    if (!Files.isDirectory(directory)) {
-      return List.of();
-    }
-    try (Stream<Path> files = Files.list(directory)) {
-      return files.filter(file -> name.test(file.getFileName().toString())).sorted().toList();
-    }
+    return CheckedFiles.list(directory).stream()
+        .filter(file -> name.test(file.getFileName().toString()))
+        .toList();
   }
 
   private static void force(Path directory) throws IOException {

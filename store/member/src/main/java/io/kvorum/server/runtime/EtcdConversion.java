@@ -127,7 +127,7 @@ final class EtcdConversion {
     }
   }
 
-  private StartException refusal(Exception cause) {
+  private StartException refusal(Exception cause) throws IOException {
     boolean explained =
         cause instanceof RefusedFileException || cause instanceof BoltFormatException;
     return new StartException(

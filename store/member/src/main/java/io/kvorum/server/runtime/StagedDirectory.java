@@ -1,5 +1,6 @@
 package io.kvorum.server.runtime;
 
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.server.base.FileTrees;
 import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.cluster.Genesis;
@@ -47,7 +48,7 @@ public final class StagedDirectory implements AutoCloseable {
    */
   public static StagedDirectory create(Path target) throws IOException, DataDirectory.RefusedException {
     Path whole = target.toAbsolutePath().normalize();
-    if (Files.exists(whole) && !(Files.isDirectory(whole) && isBlank(whole))) {
+    if (CheckedFiles.exists(whole) && !(CheckedFiles.isDirectory(whole) && isBlank(whole))) {
       throw new DataDirectory.RefusedException("data-dir " + target + " is not empty");
     }
     for (Path part : Stream.of("member", "member/wal", "member/snap", "member/log", "member/store").map(whole::resolve).filter(Files::exists).toList()) {
@@ -58,7 +59,8 @@ public final class StagedDirectory implements AutoCloseable {
     Path beside = beside(whole);
     Path inside = whole.resolve(SUFFIX);
     for (Path left : List.of(beside, inside)) {
-      if (Files.exists(left)) {
+      if (CheckedFiles.exists(left)) {
+        requireLeftover(left);
         DataDirectory.open(left, null).close();
         FileTrees.delete(left);
       }
@@ -69,13 +71,22 @@ public final class StagedDirectory implements AutoCloseable {
     return staged;
   }
 
+  /** An attempt writes only into {@code member}, and no WAL. */
+  private static void requireLeftover(Path left) throws IOException, DataDirectory.RefusedException {
+    if (CheckedFiles.list(left).stream().anyMatch(entry -> !entry.endsWith("member")) || DataDirectory.hasLog(left.resolve("member/log"))) {
+      throw new DataDirectory.RefusedException(left + " is needed for temporary files, but holds data that no restore or import has left there; move it away");
+    }
+  }
+
   /** Hidden entries at the top stay as they are. Below, only directories and empty hidden files may exist, so that replacing {@code member} loses nothing. */
   private static boolean isBlank(Path root) throws IOException {
     try (Stream<Path> entries = Files.list(root)) {
       for (Path entry : entries.filter(path -> !isHidden(path) && !path.endsWith("lost+found")).toList()) {
         try (Stream<Path> files = Files.walk(entry)) {
-          if (!files.allMatch(file -> Files.isDirectory(file, LinkOption.NOFOLLOW_LINKS) || isHidden(file) && file.toFile().length() == 0)) {
-            return false;
+          for (Path file : (Iterable<Path>) files::iterator) {
+            if (!CheckedFiles.isDirectory(file, LinkOption.NOFOLLOW_LINKS) && !(isHidden(file) && Files.size(file) == 0)) {
+              return false;
+            }
           }
         } catch (UncheckedIOException unreadable) {
           throw unreadable.getCause();
@@ -93,7 +104,7 @@ public final class StagedDirectory implements AutoCloseable {
   static void requireNoUnfinished(Path target) throws IOException, DataDirectory.RefusedException {
     Path whole = target.toAbsolutePath().normalize();
     for (Path left : List.of(beside(whole), whole.resolve(SUFFIX))) {
-      if (Files.exists(left) && !DataDirectory.isMember(whole)) {
+      if (CheckedFiles.exists(left) && !DataDirectory.isMember(whole)) {
         throw new DataDirectory.RefusedException(
             "a restore or import into " + target + " has not finished, so this member would start empty; run that command again, or delete " + left + " to start without its data");
       }
@@ -153,7 +164,7 @@ public final class StagedDirectory implements AutoCloseable {
     }
     if (staging.startsWith(target)) {
       Path member = target.resolve("member");
-      if (Files.exists(member) && isBlank(target)) {
+      if (CheckedFiles.exists(member) && isBlank(target)) {
         FileTrees.delete(member);
       }
       Files.move(directory.member(), member, StandardCopyOption.ATOMIC_MOVE);

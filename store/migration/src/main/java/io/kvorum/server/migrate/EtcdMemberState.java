@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.bbolt.BoltReader;
 import io.kvorum.bbolt.Meta;
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.protocol.etcdserverpb.AlarmMember;
 import io.kvorum.protocol.internal.MachineState;
 import io.kvorum.protocol.internal.StoredMember;
@@ -14,7 +15,6 @@ import io.kvorum.server.base.FeatureLevel;
 import io.kvorum.server.cluster.MemberIds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -49,7 +49,7 @@ public record EtcdMemberState(
     Path database = snap.resolve("db");
     // etcd records a snapshot from the leader before it moves that snapshot's database into place.
     Path received = snap.resolve("%016x.snap.db".formatted(wal.snapshot().index()));
-    if (Files.exists(received) && appliedIndex(database) < wal.snapshot().index()) {
+    if (CheckedFiles.exists(received) && appliedIndex(database) < wal.snapshot().index()) {
       database = received;
     }
     try (SnapshotFile file = SnapshotFile.open(database)) {

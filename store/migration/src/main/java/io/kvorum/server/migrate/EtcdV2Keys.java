@@ -7,6 +7,7 @@ import com.google.gson.stream.JsonToken;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.client.LimitedInput;
+import io.kvorum.files.CheckedFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -74,7 +75,7 @@ public final class EtcdV2Keys {
 
   private void readSnapshot(Path snap, String newestCommitted) throws IOException {
     Optional<Path> newest;
-    try (Stream<Path> files = Files.isDirectory(snap) ? Files.list(snap) : Stream.empty()) {
+    try (Stream<Path> files = CheckedFiles.isDirectory(snap) ? Files.list(snap) : Stream.empty()) {
       newest =
           files
               .filter(

@@ -1,5 +1,6 @@
 package io.kvorum.server.migrate;
 
+import io.kvorum.files.CheckedFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
@@ -39,7 +40,7 @@ public final class EtcdWalDirectory implements AutoCloseable {
 
   /** Lists the WAL files, oldest first. A directory that does not exist has none. */
   public static List<Path> list(Path directory) throws IOException {
-    if (!Files.isDirectory(directory)) {
+    if (!CheckedFiles.isDirectory(directory)) {
       return List.of();
     }
     try (Stream<Path> all = Files.list(directory)) {

@@ -1,10 +1,12 @@
 package io.kvorum.server.base;
 
+import io.kvorum.files.CheckedFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -113,21 +115,21 @@ public final class ScratchDirectory implements Closeable {
           // Its own run, or another one, was removing it at the same time.
         }
       }
-    } catch (IOException failed) {
+    } catch (IOException | DirectoryIteratorException failed) {
       warnings.accept("cannot remove old temporary files in " + parent + ": " + failed);
     }
   }
 
   private boolean isAbandoned(Path other) throws IOException {
     if (!Files.getOwner(other, LinkOption.NOFOLLOW_LINKS).equals(Files.getOwner(directory))
-        || Files.isSymbolicLink(other)) {
+        || CheckedFiles.isSymbolicLink(other)) {
       return false;
     }
     // Closing a second channel to its own lock file would release this process's lock.
-    if (Files.exists(other.resolve(processMarker()))) {
+    if (CheckedFiles.exists(other.resolve(processMarker()))) {
       return false;
     }
-    if (!Files.exists(other.resolve(LOCK))) {
+    if (!CheckedFiles.exists(other.resolve(LOCK))) {
       Instant modified = Files.getLastModifiedTime(other).toInstant();
       return modified.isBefore(Instant.now().minus(UNLOCKED_AGE));
     }
@@ -140,7 +142,7 @@ public final class ScratchDirectory implements Closeable {
 
   /** After a signal the run still creates and renames files, which can make an attempt fail. */
   private void remove() {
-    for (int attempt = 1; Files.exists(directory); attempt++) {
+    for (int attempt = 1; !Files.notExists(directory); attempt++) {
       try {
         FileTrees.delete(directory);
       } catch (IOException failed) {

@@ -1,11 +1,14 @@
 package io.kvorum.server.logging;
 
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.server.base.PrivateFiles;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.LocalDateTime;
@@ -16,6 +19,7 @@ import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
@@ -72,7 +76,7 @@ public final class RotatingFile extends OutputStream {
     }
     copyMode(full, file);
     try {
-      tidy();
+      tidy(full);
     } catch (IOException later) {
       // The line that is being written matters more; the next rotation tries again.
       return;
@@ -80,11 +84,11 @@ public final class RotatingFile extends OutputStream {
   }
 
   /** A name that is not taken: of this millisecond, or the next free one. */
-  private Path free(Instant from) {
+  private Path free(Instant from) throws IOException {
     Instant time = from;
     while (true) {
       Path backup = file.resolveSibling(prefix() + TIME.format(LocalDateTime.ofInstant(time, zone())) + extension());
-      if (!Files.exists(backup) && !Files.exists(Path.of(backup + COMPRESSED))) {
+      if (!CheckedFiles.exists(backup) && !CheckedFiles.exists(Path.of(backup + COMPRESSED))) {
         return backup;
       }
       time = time.plusMillis(1);
@@ -107,8 +111,10 @@ public final class RotatingFile extends OutputStream {
   }
 
   /** Deletes what is too old or too much, compresses the rest if wanted. */
-  private void tidy() throws IOException {
+  private void tidy(Path newest) throws IOException {
     List<Backup> backups = backups();
+    // The clock may have gone back since the other files got their names.
+    backups.sort(Comparator.comparing(backup -> !backup.path.equals(newest)));
     Instant oldest = clock.instant().minus(rotation.maxAgeDays(), ChronoUnit.DAYS);
     for (int i = 0; i < backups.size(); i++) {
       Backup backup = backups.get(i);
@@ -135,7 +141,7 @@ public final class RotatingFile extends OutputStream {
         }
       }
     }
-    backups.sort(Collections.reverseOrder(java.util.Comparator.comparing(Backup::time)));
+    backups.sort(Collections.reverseOrder(Comparator.comparing(Backup::time)));
     return backups;
   }
 
@@ -157,6 +163,9 @@ public final class RotatingFile extends OutputStream {
     Files.deleteIfExists(target);
     try (OutputStream packed = new GZIPOutputStream(PrivateFiles.append(target))) {
       Files.copy(file, packed);
+    }
+    try (FileChannel written = FileChannel.open(target, StandardOpenOption.WRITE)) {
+      written.force(true);
     }
     copyMode(file, target);
     Files.delete(file);

@@ -2,6 +2,8 @@ package io.kvorum.server.tls;
 
 import io.kvorum.client.x509.Der;
 import io.kvorum.client.x509.PemFile;
+import io.kvorum.files.CheckedFiles;
+import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.config.TlsSettings;
 import io.kvorum.server.logging.Log;
 import java.io.IOException;
@@ -9,8 +11,6 @@ import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -63,7 +63,7 @@ public final class SelfSigned {
     Path cert = directory.resolve("cert.pem").toAbsolutePath();
     Path key = directory.resolve("key.pem").toAbsolutePath();
     try {
-      if (!Files.exists(cert) || !Files.exists(key)) {
+      if (!CheckedFiles.exists(cert) || !CheckedFiles.exists(key)) {
         Files.createDirectories(directory);
         make(cert, key, hosts, settings.validityYears(), now);
       }
@@ -129,8 +129,6 @@ public final class SelfSigned {
   }
 
   private static void write(Path file, String text) throws IOException {
-    Path temporary = Files.createTempFile(file.getParent(), "made", ".tmp", PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-    Files.writeString(temporary, text);
-    Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+    PrivateFiles.replace(file, text.getBytes(StandardCharsets.US_ASCII));
   }
 }

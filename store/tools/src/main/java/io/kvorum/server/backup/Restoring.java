@@ -167,7 +167,8 @@ public final class Restoring {
       }
       return replay(opened, io.kvorum.protocol.internal.Genesis.parseFrom(state.getGenesis()));
     } catch (StoreCorruptException damaged) {
-      throw new BackupException(Reason.CONTENT_CORRUPT, damaged.getMessage(), damaged);
+      // The store verifies the backup's bytes as it receives them, so this damage is of the local disk.
+      throw new BackupException(Reason.FAILED, damaged.getMessage() + "; check the disk of that directory, and run the command again", damaged);
     } catch (UncheckedIOException e) {
       throw e.getCause();
     }
@@ -207,7 +208,12 @@ public final class Restoring {
   private void fetch(BackupState state, MvccStore store, Path received) throws IOException {
     List<BackupManifest.Segment> segments = chain.full().manifest().segments();
     Progress progress = Progress.unattended(err, "segments", segments.stream().mapToLong(BackupManifest.Segment::bytes).sum(), System::nanoTime).reportingTo(work, WorkStep.DOWNLOAD);
-    SegmentRestore.run(repository, state, segments, store, received, progress);
+    try {
+      SegmentRestore.run(repository, state, segments, store, received, progress);
+    } catch (StoreCorruptException damaged) {
+      boolean ofBackup = damaged.file().endsWith(state.getManifestName()) || segments.stream().map(BackupManifest.Segment::name).anyMatch(damaged.file()::endsWith);
+      throw ofBackup ? new BackupException(Reason.CONTENT_CORRUPT, damaged.getMessage(), damaged) : damaged;
+    }
     progress.end();
   }
 

@@ -336,4 +336,17 @@ class ScheduledBackupTest {
         .isEqualTo("first");
     assertThat(world.runAt(url, 0, "backup", "list").getAsJsonArray("backups")).hasSize(2);
   }
+
+  @Test
+  void aRunBesideMovedManifestsTakesItsBackupAndFailsUntilTheyAreGivenUp() throws Exception {
+    BackupWorld world = new BackupWorld(temp.resolve("repository"));
+    backup(world, 0, "--id=a");
+    Path log = world.files("log").getFirst();
+    Files.move(world.repository.resolve("backups"), temp.resolve("moved"));
+    assertThat(run(world, 4, "--keep-last=1", "--grace=0").toString()).contains("--forget-missing");
+    assertThat(world.files("backups")).hasSize(1);
+    assertThat(log).exists();
+    world.run(0, "backup", "prune", "--forget-missing", "--keep-for=99999d", "--grace=0");
+    assertThat(log).doesNotExist();
+  }
 }
