@@ -180,6 +180,11 @@ class StubApiServerTest {
 
   @Test
   void onlyTheSecretsOfAFormerClusterOfTheSameNameAreHidden() {
+    // These are read by name, and do not count without a label or an owner.
+    for (Names.Plane plane : Names.Plane.values()) {
+      secret(Names.authority("kv", plane));
+      secret(Names.trustState("kv", plane));
+    }
     list(CORE + "secrets");
     for (String name : List.of("kv", "other")) {
       var owner = Owners.controlledBy(cluster).edit().withName(name).withUid("another").build();
