@@ -9,6 +9,8 @@ import io.kvorum.server.config.Parsed;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.logging.LogSettings;
 import io.kvorum.server.logging.Logging;
+import io.kvorum.server.runtime.DataState;
+import io.kvorum.server.runtime.StartException;
 import io.quarkus.runtime.Quarkus;
 import io.quarkus.runtime.annotations.QuarkusMain;
 import java.io.FileDescriptor;
@@ -91,7 +93,7 @@ public final class Main {
         serve.notices().forEach(Main::log);
         Optional<String> refusal = new ImageDataGuard(Path.of("/"), System.getenv()).refusal(serve.config().name(), serve.config().dataDir(), !arguments.equals(given));
         if (refusal.isPresent()) {
-          LOG.fatal("data directory refused", "error", refusal.get());
+          LOG.fatal(StartException.REFUSED, "error", refusal.get(), DataState.FIELD, DataState.REFUSED.value());
           System.exit(1);
         }
         Quarkus.run(Application.class, source.arguments(arguments));
