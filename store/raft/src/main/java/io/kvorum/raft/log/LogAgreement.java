@@ -20,7 +20,7 @@ import java.util.TreeMap;
  * such a record proves that the whole file up to there is the same.
  */
 public final class LogAgreement {
-  private static final int SECTOR_BYTES = 512;
+  static final int SECTOR_BYTES = 512;
   private static final String FOREIGN =
       ". They come from different members, or from copies that have both been used. Check"
           + " --data-dir, --wal-dir and their mounts";
@@ -98,15 +98,10 @@ public final class LogAgreement {
           file.path() + " is not the WAL file that " + copy.path() + " describes" + FOREIGN);
     }
     if (found.fit == Fit.ENDS_EARLIER && !copy.isForced()) {
-      // Damage leaves the commit mark ahead of the records. A power failure can take both that mark
-      // and the record that announces the next file.
+      // Damage leaves the commit mark ahead of the records. A file durably announces its successor
+      // before the state copy names that one.
       long applied = CommitMark.read(disk, directory).index();
-      boolean proven =
-          !laterFileMissing
-              || (known.get().current()
-                  && applied > 0
-                  && mark.commit() > found.lastIndex
-                  && !hasRepairedDamage(file));
+      boolean proven = !laterFileMissing || !hasRepairedDamage(file);
       if (proven && applied <= found.lastIndex) {
         throw new LogContradictionException(
             "the WAL file %s, which ends at entry %d, is older than %s, which knows entry %d%s"
@@ -131,14 +126,13 @@ public final class LogAgreement {
    *
    * @return whether the headers show a file for each entry after the checkpoint
    */
-  public boolean requireCheckpoint(long index, Path manifest) throws LogContradictionException {
+  public boolean requireCheckpoint(long index, Path manifest) throws IOException {
     Segment oldest = numbers.isEmpty() ? null : files.get(numbers.getFirst());
     boolean reaches = oldest != null && oldest.header().baseIndex() <= index;
     long dropped =
         reaches ? 0 : known.map(content -> content.state().terms().getFirst().index()).orElse(0L);
     // A log drops a file only after the state copy has moved on to a later one.
-    if (oldest != null
-        && known.map(content -> content.state().sequence() < oldest.sequence()).orElse(true)) {
+    if (oldest != null && (known.isEmpty() || isFromBefore(known.get(), oldest))) {
       dropped = Math.max(dropped, oldest.header().baseIndex());
     }
     for (Segment file : files.values()) {
@@ -159,6 +153,13 @@ public final class LogAgreement {
         && known.get().state().sequence() < numbers.getFirst()) {
       var _ = copyForRepair();
     }
+  }
+
+  /** A crash while the log begins a file also leaves the copy behind, but only by one write. */
+  private boolean isFromBefore(StateCopy.Content content, Segment file) throws IOException {
+    long sequence = content.state().sequence();
+    return sequence < file.sequence()
+        && (numbers.getLast() > sequence + 1 || outdates(file, content));
   }
 
   /** Refuses to repair files that disagree, and returns the state copy if a repair can trust it. */

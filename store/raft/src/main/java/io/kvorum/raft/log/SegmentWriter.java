@@ -14,7 +14,7 @@ import java.util.List;
  * Writes records to the current segment file and goes on to the next one. Used by one thread at a time.
  *
  * <p>To go on to the next file: 1. force the current one; 2. write the header into the prepared file and force it; 3. give it its name and force the
- * directory; 4. mark the end of the old file.
+ * directory; 4. mark the end of the old file and force it.
  * A crash before 3 leaves the old file as the last one, with all its records; after it, the header says where the old file's records end. So a file
  * that has a successor is durable as a whole
  * and any damage in it is damage, and an end mark without a successor means that a file is missing.
@@ -178,6 +178,7 @@ final class SegmentWriter implements Closeable {
     boolean due = markIsLast ? !newState.equals(state) : offset == forced;
     if (due) {
       state(newState);
+      leaveSectorBoundary();
       markIsLast = true;
       flush();
     }
@@ -185,6 +186,7 @@ final class SegmentWriter implements Closeable {
 
   /** Everything written so far becomes durable. */
   void force() throws IOException {
+    leaveSectorBoundary();
     flush();
     if (forced < offset) {
       long target = Math.min(fileBytes, zeros.target(offset - forced, offset, writtenBytes));
@@ -232,7 +234,25 @@ final class SegmentWriter implements Closeable {
     int start = begin(0);
     finish(start, RecordFormat.Type.END);
     flush();
+    file.force();
     file.close();
+  }
+
+  /** Makes the end mark of a file durable, in case a crash has interrupted step 4. */
+  static void completeRoll(Disk disk, Segment previous, SegmentHeader next) throws IOException {
+    ByteBuffer end = ByteBuffer.allocate(END_BYTES).position(RecordFormat.HEADER_BYTES);
+    RecordFormat.finish(end, 0, RecordFormat.Type.END, previous.header().tag(), next.previousCrc(), (int) next.previousEnd());
+    try (DiskFile file = disk.open(previous.path(), true)) {
+      file.write(end.flip(), next.previousEnd());
+      file.force();
+    }
+  }
+
+  /** A copy of the log that ends exactly with a sector would look as if the disk had lost the next one. */
+  private void leaveSectorBoundary() throws IOException {
+    if (buffer.position() > 0 && offset % LogAgreement.SECTOR_BYTES == 0 && fits(24)) {
+      state(state);
+    }
   }
 
   private int nextBytes() {

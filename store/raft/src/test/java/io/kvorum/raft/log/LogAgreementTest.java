@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.files.WriteGuard;
 import io.kvorum.raft.HardState;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -87,6 +88,31 @@ final class LogAgreementTest {
     write("a", 1, later);
     copy("a.state", "b.state");
     assertRefused("b", "ends at entry 1, is older than");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 9})
+  void anOlderWalOfAnyLengthIsRefusedAfterAReboot(int later) throws IOException {
+    Path first = Path.of("/" + file("a", 1));
+    Path state = Path.of("/state");
+    for (int bytes = 0; bytes < 512; bytes += 8) {
+      FaultDisk disk = new FaultDisk().singleThreaded();
+      LogOptions options = LogOptions.defaults().withSegmentBytes(4096, 4096).withDisk(disk);
+      SegmentedLog log =
+          SegmentedLog.open(
+              first.getParent(), options, LogVolume.UNLIMITED, new StateCopyOptions(state, 1));
+      log.append(new HardState(1, 1, 0), entries(1, 1, 1, bytes));
+      log.sync();
+      ByteBuffer older = ByteBuffer.allocate(4096);
+      disk.open(first, false).read(older, 0);
+      disk.create(Path.of("/" + file("b", 1))).write(older.flip(), 0);
+      log.append(null, entries(1, 2, 1 + later, 1_000));
+      log.sync();
+      var rebooted = new StateCopyOptions(state, 2);
+      assertThatThrownBy(
+              () -> SegmentedLog.open(Path.of("/b"), options, LogVolume.UNLIMITED, rebooted))
+          .isInstanceOf(LogContradictionException.class);
+    }
   }
 
   @Test
