@@ -132,8 +132,8 @@ public final class LogAgreement {
     long dropped =
         reaches ? 0 : known.map(content -> content.state().terms().getFirst().index()).orElse(0L);
     // A log drops a file only after the state copy has moved on to a later one.
-    if (oldest != null && (known.isEmpty() || isFromBefore(known.get(), oldest))) {
-      dropped = Math.max(dropped, oldest.header().baseIndex());
+    if (oldest != null && !reaches && (known.isEmpty() || isFromBefore(known.get(), oldest))) {
+      dropped = Math.max(dropped, Math.min(oldest.header().baseIndex(), lowestTruncation()));
     }
     for (Segment file : files.values()) {
       dropped = Math.max(dropped, file.header().reset() ? file.header().baseIndex() : 0);
@@ -153,6 +153,21 @@ public final class LogAgreement {
         && known.get().state().sequence() < numbers.getFirst()) {
       var _ = copyForRepair();
     }
+  }
+
+  /** A file that replaces entries of an earlier one begins before the index in its header. */
+  private long lowestTruncation() throws IOException {
+    long lowest = Long.MAX_VALUE;
+    for (Segment file : files.values()) {
+      try (SegmentReader reader = SegmentReader.open(disk, file)) {
+        for (long at = SegmentHeader.BYTES; reader.read(at); at = reader.next()) {
+          if (reader.type() == RecordFormat.Type.TRUNCATE) {
+            lowest = Math.min(lowest, reader.payload().getLong());
+          }
+        }
+      }
+    }
+    return lowest;
   }
 
   /** A crash while the log begins a file also leaves the copy behind, but only by one write. */

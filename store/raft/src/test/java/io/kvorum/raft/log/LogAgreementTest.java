@@ -116,6 +116,21 @@ final class LogAgreementTest {
   }
 
   @Test
+  void aLostFileAndACrashInTheNextRollAreNoOlderDataDirectory() throws IOException {
+    write("a", 1, 3);
+    copy("a.state", "b.state");
+    Files.createDirectory(home.resolve("b"));
+    try (SegmentedLog log = open("a")) {
+      log.append(null, entries(1, 4, 4, 1_000));
+      log.sync();
+      copy(file("a", 2), file("b", 2));
+    }
+    var agreement =
+        new LogAgreement(home.resolve("b"), new StateCopyOptions(home.resolve("b.state"), 1));
+    assertThat(agreement.requireCheckpoint(1, Path.of("MANIFEST"))).isFalse();
+  }
+
+  @Test
   void aForeignFileWithEqualIndexesAndTermsSuppliesNoEntry() throws IOException {
     write("a", 1, 9);
     write("b", 1, 9);
