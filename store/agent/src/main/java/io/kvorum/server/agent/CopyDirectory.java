@@ -1,5 +1,6 @@
 package io.kvorum.server.agent;
 
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.server.base.ScratchDirectory;
 import io.kvorum.server.logging.Log;
 import java.io.Closeable;
@@ -44,7 +45,7 @@ final class CopyDirectory implements AutoCloseable {
 
   /** One that is there keeps its mode: what is copied lies in folders below, which are their owner's alone. */
   private static Path made(Path given) throws IOException {
-    if (Files.isDirectory(given)) {
+    if (CheckedFiles.isDirectory(given)) {
       return given;
     }
     return Files.createDirectories(given, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));

@@ -245,12 +245,12 @@ final class ConversionFiles {
   }
 
   /** Returns the first of kvorum, kvorum.2 and so on that no earlier rollback has used. */
-  private String unusedName() {
+  private String unusedName() throws IOException {
     for (int number = 1; ; number++) {
       String name = number == 1 ? "kvorum" : "kvorum." + number;
-      if (Stream.of(
-              root.resolve("member." + name), member.resolve("member." + name), log.resolve(name))
-          .noneMatch(path -> Files.exists(path, LinkOption.NOFOLLOW_LINKS))) {
+      if (!CheckedFiles.exists(root.resolve("member." + name), LinkOption.NOFOLLOW_LINKS)
+          && !CheckedFiles.exists(member.resolve("member." + name), LinkOption.NOFOLLOW_LINKS)
+          && !CheckedFiles.exists(log.resolve(name), LinkOption.NOFOLLOW_LINKS)) {
         return name;
       }
     }

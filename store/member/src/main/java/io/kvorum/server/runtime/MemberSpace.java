@@ -53,7 +53,7 @@ final class MemberSpace {
     MvccStore store = replica.store();
     DiskSpace space = store.diskSpace();
     if (log.spaceLow()) {
-      long freeBytes = Math.min(space.freeBytes(), walDir.toFile().getUsableSpace());
+      long freeBytes = Math.min(space.freeBytes(), WalBudget.freeBytes(walDir));
       return QuorumSpace.exhausted(new DiskSpace(freeBytes, space.workBytes(), space.keys()));
     }
     return store.canAllocate() ? space : QuorumSpace.exhausted(space);

@@ -4,6 +4,7 @@ import io.grpc.ManagedChannel;
 import io.kvorum.client.Address;
 import io.kvorum.client.LimitedInput;
 import io.kvorum.client.Tls;
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.server.base.FileTrees;
 import io.kvorum.server.base.TextFile;
 import io.kvorum.server.config.ConfigParser;
@@ -59,13 +60,13 @@ final class ScratchCluster implements AutoCloseable {
   /** Deletes the data of a scratch cluster, and its sockets if its process was killed. */
   static void delete(Path data) throws IOException {
     Path pathFile = data.resolve(SOCKETS_PATH_FILE);
-    if (Files.isRegularFile(pathFile)) {
+    if (CheckedFiles.isRegularFile(pathFile)) {
       String path =
           new String(
               LimitedInput.read(pathFile, LimitedInput.TEXT_BYTES_MAX), StandardCharsets.UTF_8);
       // A crash may have truncated the path, which would then name another directory.
       if (path.matches("/[^\\x00]*" + SOCKETS_PREFIX + "[0-9]+")
-          && Files.isDirectory(Path.of(path), LinkOption.NOFOLLOW_LINKS)) {
+          && CheckedFiles.isDirectory(Path.of(path), LinkOption.NOFOLLOW_LINKS)) {
         FileTrees.delete(Path.of(path));
       }
     }

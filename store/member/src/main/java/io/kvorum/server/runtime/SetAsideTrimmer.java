@@ -51,7 +51,10 @@ final class SetAsideTrimmer {
       try {
         deleted |=
             volume.totalBytes() > 0
-                && new SetAside(parent, InstantSource.system()).trim(wanted, directory.guard());
+                && new SetAside(parent, InstantSource.system())
+                    .trim(
+                        wanted,
+                        parent.equals(directory.log()) ? directory.logGuard() : directory.guard());
       } catch (IOException e) {
         failure = e;
       }

@@ -51,8 +51,8 @@ public final class StagedDirectory implements AutoCloseable {
     if (CheckedFiles.exists(whole) && !(CheckedFiles.isDirectory(whole) && isBlank(whole))) {
       throw new DataDirectory.RefusedException("data-dir " + target + " is not empty");
     }
-    for (Path part : Stream.of("member", "member/wal", "member/snap", "member/log", "member/store").map(whole::resolve).filter(Files::exists).toList()) {
-      if (!Files.getAttribute(part, "unix:dev").equals(Files.getAttribute(whole, "unix:dev"))) {
+    for (Path part : Stream.of("member", "member/wal", "member/snap", "member/log", "member/store").map(whole::resolve).toList()) {
+      if (CheckedFiles.exists(part) && !Files.getAttribute(part, "unix:dev").equals(Files.getAttribute(whole, "unix:dev"))) {
         throw new DataDirectory.RefusedException(part + " is a mount point, which cannot be replaced; use another data-dir, and then move its files here");
       }
     }
@@ -65,7 +65,7 @@ public final class StagedDirectory implements AutoCloseable {
         FileTrees.delete(left);
       }
     }
-    Path staging = Files.isWritable(whole) || Files.exists(whole) && !DataDirectory.isEmpty(whole) ? inside : beside;
+    Path staging = Files.isWritable(whole) || CheckedFiles.exists(whole) && !DataDirectory.isEmpty(whole) ? inside : beside;
     StagedDirectory staged = new StagedDirectory(whole, staging);
     staged.open();
     return staged;
@@ -127,7 +127,7 @@ public final class StagedDirectory implements AutoCloseable {
       // Opening failed, so what is there may be another process's.
       return;
     }
-    for (int attempt = 0; !finished && attempt < DELETE_ATTEMPTS && Files.exists(staging); attempt++) {
+    for (int attempt = 0; !finished && attempt < DELETE_ATTEMPTS && !Files.notExists(staging); attempt++) {
       try {
         FileTrees.delete(staging);
       } catch (IOException changed) {

@@ -2,6 +2,7 @@ package io.kvorum.server.runtime;
 
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.protocol.internal.MembersRequest;
 import io.kvorum.protocol.internal.MembersResponse;
 import io.kvorum.protocol.internal.PeerGrpc;
@@ -106,7 +107,7 @@ final class StartingPorts implements AutoCloseable {
     try {
       if (address instanceof UnixDomainSocketAddress unix) {
         // A socket that is left over is replaced later.
-        if (!Files.exists(unix.getPath(), LinkOption.NOFOLLOW_LINKS)) {
+        if (!CheckedFiles.exists(unix.getPath(), LinkOption.NOFOLLOW_LINKS)) {
           try (SocketChannel socket = SocketChannel.open(StandardProtocolFamily.UNIX)) {
             socket.bind(address);
           }

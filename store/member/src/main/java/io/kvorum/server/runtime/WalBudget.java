@@ -1,5 +1,6 @@
 package io.kvorum.server.runtime;
 
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.files.WriteGuard;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.VolumeBudget;
@@ -44,6 +45,15 @@ final class WalBudget {
         directory.log(), sized(options, directory.log(), directory.logGuard()), volume, copy);
   }
 
+  /** A failed measurement sets no limit, so that it deletes no file and raises no alarm. */
+  static long freeBytes(Path walDir) {
+    try {
+      return CheckedFiles.usableBytes(walDir);
+    } catch (IOException unknown) {
+      return Long.MAX_VALUE;
+    }
+  }
+
   private static LogOptions sized(LogOptions options, Path walDir, WriteGuard guard)
       throws IOException {
     return options
@@ -62,8 +72,7 @@ final class WalBudget {
     LongSupplier freeBytes =
         () ->
             Math.min(
-                shared ? store.diskSpace().headroomBytes() : Long.MAX_VALUE,
-                walDir.toFile().getUsableSpace());
+                shared ? store.diskSpace().headroomBytes() : Long.MAX_VALUE, freeBytes(walDir));
     // Held files may take as much space as remains free, which is half of what there would be
     // without them.
     long indexedBytesMax = HELD_BYTES_PER_HEAP_BYTE * Runtime.getRuntime().maxMemory();

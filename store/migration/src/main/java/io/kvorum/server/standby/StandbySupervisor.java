@@ -4,6 +4,7 @@ import io.kvorum.client.Cluster;
 import io.kvorum.client.Credentials;
 import io.kvorum.client.PasswordFile;
 import io.kvorum.client.Tls;
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.internal.Attributes;
 import io.kvorum.protocol.internal.ClusterMemberAttrSetRequest;
@@ -98,7 +99,9 @@ public final class StandbySupervisor implements AutoCloseable {
 
   public void start() {
     try (Stream<Path> leftovers =
-        Files.isDirectory(local.snapshots()) ? Files.list(local.snapshots()) : Stream.empty()) {
+        CheckedFiles.isDirectory(local.snapshots())
+            ? Files.list(local.snapshots())
+            : Stream.empty()) {
       for (Path file : leftovers.toList()) {
         Files.delete(file);
       }

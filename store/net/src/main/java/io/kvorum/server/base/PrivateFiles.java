@@ -1,5 +1,6 @@
 package io.kvorum.server.base;
 
+import io.kvorum.files.CheckedFiles;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -27,7 +28,7 @@ public final class PrivateFiles {
 
   /** Opens a file for appending. An existing file keeps its permissions. */
   public static OutputStream append(Path file) throws IOException {
-    if (!Files.exists(file)) {
+    if (!CheckedFiles.exists(file)) {
       open(file).close();
     }
     // A FileChannel would be closed for all writers when one of them is interrupted.

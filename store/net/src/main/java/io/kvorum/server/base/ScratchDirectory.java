@@ -49,7 +49,7 @@ public final class ScratchDirectory implements Closeable {
   /** Creates the directory of the command "backup" or "verify", and removes abandoned ones. */
   public static ScratchDirectory create(Path parent, String command, PrintStream err)
       throws IOException {
-    if (!Files.isDirectory(parent) || !Files.isWritable(parent)) {
+    if (!Files.isWritable(parent) || !CheckedFiles.isDirectory(parent)) {
       throw new IOException(
           "cannot keep temporary files in "
               + parent.toAbsolutePath()

@@ -1,12 +1,12 @@
 package io.kvorum.server.audit;
 
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.config.AuditSettings;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Where the lines go. One thread calls it, and it may block. */
@@ -33,7 +33,7 @@ interface AuditOutput {
     }
     Path path = Path.of(settings.path());
     // A pipe or a device must not be renamed by a rotation.
-    return Files.exists(path) && !Files.isRegularFile(path)
+    return CheckedFiles.exists(path) && !CheckedFiles.isRegularFile(path)
         ? new Stream(PrivateFiles.append(path))
         : new AuditFiles(path, settings.rotation());
   }

@@ -445,7 +445,7 @@ final class RaftLoop {
   }
 
   static void delete(Path directory) {
-    if (!Files.exists(directory)) {
+    if (Files.notExists(directory)) {
       return;
     }
     try (Stream<Path> files = Files.walk(directory)) {

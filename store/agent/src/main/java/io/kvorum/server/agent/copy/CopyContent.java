@@ -182,7 +182,7 @@ final class CopyContent implements AutoCloseable {
 
   /** Removes a folder with all that is in it, when it is there. */
   static void delete(Path directory) {
-    if (!Files.exists(directory)) {
+    if (Files.notExists(directory)) {
       return;
     }
     try {

@@ -1,6 +1,7 @@
 package io.kvorum.server.agent.registration;
 
 import io.kvorum.client.registration.Reason;
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.server.logging.Log;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -67,10 +68,10 @@ public final class ControlSocket implements AutoCloseable {
 
   /** Removes what an agent that was killed left behind; anything else stays. */
   private static void clear(Path path) throws IOException {
-    if (!Files.exists(path)) {
+    if (!CheckedFiles.exists(path)) {
       return;
     }
-    if (Files.isRegularFile(path) || Files.isDirectory(path)) {
+    if (CheckedFiles.isRegularFile(path) || CheckedFiles.isDirectory(path)) {
       throw new IOException("--control-socket=" + path + ": a file or directory with this name exists already");
     }
     try (SocketChannel other = SocketChannel.open(StandardProtocolFamily.UNIX)) {

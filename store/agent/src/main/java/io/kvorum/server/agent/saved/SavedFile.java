@@ -1,6 +1,7 @@
 package io.kvorum.server.agent.saved;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.server.logging.Log;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -57,12 +58,12 @@ public final class SavedFile {
    */
   boolean recover() throws IOException {
     Files.deleteIfExists(temporary);
-    if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
+    if (!CheckedFiles.exists(path, LinkOption.NOFOLLOW_LINKS)) {
       return false;
     }
     createTemporary().close();
     try {
-      if (!Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)
+      if (!CheckedFiles.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)
           || !Files.getOwner(path, LinkOption.NOFOLLOW_LINKS).equals(Files.getOwner(temporary))) {
         throw new IOException("it is not a regular file of the agent's user");
       }

@@ -285,7 +285,7 @@ public final class FolderStore implements ObjectStore {
 
   /** Each directory that is made is durable in the one above it. */
   private void makeDirectories(Path directory) throws IOException {
-    if (Files.isDirectory(directory)) {
+    if (CheckedFiles.isDirectory(directory)) {
       return;
     }
     Path parent = directory.getParent();
@@ -295,7 +295,7 @@ public final class FolderStore implements ObjectStore {
     try {
       keepOwner(Files.createDirectory(directory));
     } catch (FileAlreadyExistsException e) {
-      if (!Files.isDirectory(directory)) {
+      if (!CheckedFiles.isDirectory(directory)) {
         throw e;
       }
     }
