@@ -43,12 +43,20 @@ final class ActiveSegment {
 
   /**
    * @param onFree called when nobody reads it any more
+   * @param onFailure deletes a file that was created but cannot be mapped
    * @throws NoSpaceException when the disk is full; no file is left
    */
-  static ActiveSegment create(Path path, long number, SegmentSize size, Preallocation allocator, SegmentRepairer repairer, Consumer<Segment> onFree)
+  static ActiveSegment create(Path path, long number, SegmentSize size, Preallocation allocator, SegmentRepairer repairer, Consumer<Segment> onFree, Runnable onFailure)
       throws IOException {
     ChronicleSegmentFile file = ChronicleSegmentFile.create(path, size, allocator);
-    return new ActiveSegment(file, size, number, repairer, onFree);
+    try {
+      return new ActiveSegment(file, size, number, repairer, onFree);
+    } catch (IOException | RuntimeException failure) {
+      // While the map is open, Chronicle uses its descriptor for any later file of this name.
+      file.close();
+      onFailure.run();
+      throw failure;
+    }
   }
 
   boolean fits(int valueBytes, long main) {

@@ -99,7 +99,7 @@ final class SegmentFiles {
     long number = nextNumber.getAndIncrement();
     Path path = directory.resolve("active-" + number + FileNames.DATA);
     try {
-      return ActiveSegment.create(path, number, size, allocator, repairer, segment -> free(segment, path, null));
+      return ActiveSegment.create(path, number, size, allocator, repairer, segment -> free(segment, path, null), () -> guarded.delete(path));
     } catch (NoSuchFileException deleted) {
       repairer.vanished(path);
       throw deleted;
