@@ -29,6 +29,7 @@ type administrator struct {
 	deck    *mistakeDeck
 	foreign directories // of a stopped member of another cluster
 	left    int
+	rounds  int
 }
 
 // makeMistakes alternates between one member and all.
@@ -128,8 +129,9 @@ func (a *administrator) round(count int) error {
 			}
 		}
 	}
+	a.rounds++
 	for _, v := range victims {
-		if a.rng.Intn(3) == 0 {
+		if a.rounds%3 == 1 { // The WAL continues a recent copy, but not the first one.
 			if err := keepCopy(v); err != nil {
 				return err
 			}

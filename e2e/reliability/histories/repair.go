@@ -256,7 +256,7 @@ func (w *world) damageOne(rng *rand.Rand, intact *copies, v *victim, count int) 
 func (w *world) disturbRepair(rng *rand.Rand, v victim, members []*member, outage *history.Outage) error {
 	f := fault{kind: split, lasts: time.Duration(rng.Int63n(int64(longest)))}
 	target := members[rng.Intn(len(members))]
-	if !v.running && !v.has(func(d damage) bool { return d.kind == unreadable }) && rng.Intn(4) > 0 {
+	if !v.running && rng.Intn(4) > 0 {
 		f, target = fault{kind: []kind{kill, cut, cut}[rng.Intn(3)], pick: rng.Int()}, v.member
 	}
 	if target != v.member {
