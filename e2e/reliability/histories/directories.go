@@ -101,7 +101,7 @@ func fileStates(all []directories) (map[string]fileState, error) {
 			return err
 		}
 		var s syscall.Stat_t
-		if err = syscall.Lstat(path, &s); entry.Name() != "lock" || s.Size > 0 {
+		if err = syscall.Lstat(path, &s); entry.Name() != "lock" && entry.Name() != ".lock" || s.Size > 0 {
 			found[path] = fileState{s.Ino, s.Size, s.Mtim}
 		}
 		return err

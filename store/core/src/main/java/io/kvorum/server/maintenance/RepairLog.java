@@ -85,10 +85,20 @@ public final class RepairLog implements MetricSource {
   }
 
   /** Returns a log that keeps its history in this file, as far as the disk allows. */
-  public static RepairLog open(Path historyFile, WriteGuard guard, LongSupplier currentTimeMillis)
-      throws IOException {
+  public static RepairLog open(Path historyFile, WriteGuard guard, LongSupplier currentTimeMillis) {
     RepairHistoryFile file = new RepairHistoryFile(historyFile, guard);
-    return new RepairLog(file.read(), file::write, currentTimeMillis);
+    try {
+      return new RepairLog(file.read(), file::write, currentTimeMillis);
+    } catch (IOException unknown) {
+      LOG.warn(
+          "cannot read the history of repairs; it stays as it is, and new repairs are kept only in"
+              + " memory",
+          "file",
+          historyFile.toString(),
+          "error",
+          unknown.toString());
+      return new RepairLog(Repairs.getDefaultInstance(), _ -> {}, currentTimeMillis);
+    }
   }
 
   /** Returns a log that keeps no history on disk. */

@@ -1,7 +1,6 @@
 package io.kvorum.server.maintenance;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.kvorum.files.WriteGuard;
 import io.kvorum.protocol.v1.Repair;
@@ -30,7 +29,7 @@ class RepairLogTest {
   }
 
   private RepairLog start() {
-    return assertDoesNotThrow(() -> RepairLog.open(file(), WriteGuard.NONE, () -> nowMillis));
+    return RepairLog.open(file(), WriteGuard.NONE, () -> nowMillis);
   }
 
   private void pass(Duration time) {

@@ -78,6 +78,9 @@ public final class DataDirectory implements AutoCloseable {
   /** The same as {@link #lock} while the WAL directory has no lock of its own. */
   private DirectoryLock logLock;
 
+  /** Likewise for the store, which another data directory can reach only through a link or a mount. */
+  private DirectoryLock storeLock;
+
   private Optional<Object> storeInode = Optional.empty();
   private final boolean created;
   private final List<String> warnings;
@@ -87,6 +90,7 @@ public final class DataDirectory implements AutoCloseable {
     this.logDirectory = logDirectory;
     this.lock = lock;
     this.logLock = lock;
+    this.storeLock = lock;
     this.created = created;
     this.warnings = warnings;
   }
@@ -131,10 +135,7 @@ public final class DataDirectory implements AutoCloseable {
       owners.restrictAll(member.toRealPath());
       owners.restrict(log, DataDirectory::belongsInLog, member);
       DataDirectory directory = new DataDirectory(root, log, channel, created, owners.warnings());
-      directory.storeInode = DirectoryLock.inode(directory.store());
-      if (!Files.isSameFile(log, member)) {
-        directory.logLock = lock(log, log.resolve(LOCK));
-      }
+      directory.lockParts();
       opened = true;
       return directory;
     } finally {
@@ -169,6 +170,22 @@ public final class DataDirectory implements AutoCloseable {
       return directory;
     } catch (IOException | RefusedException | RuntimeException e) {
       directory.close();
+      throw e;
+    }
+  }
+
+  private void lockParts() throws IOException, RefusedException {
+    try {
+      storeInode = DirectoryLock.inode(store());
+      if (!Files.isSameFile(logDirectory, member())) {
+        logLock = lock(logDirectory, logDirectory.resolve(LOCK));
+      }
+      if (CheckedFiles.isSymbolicLink(store()) || MountPoints.contains(store())) {
+        // A visible file would make an empty store look restored.
+        storeLock = lock(store(), store().resolve("." + LOCK));
+      }
+    } catch (IOException | RefusedException e) {
+      close();
       throw e;
     }
   }
@@ -530,7 +547,7 @@ public final class DataDirectory implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    try (lock) {
+    try (lock; var _ = storeLock) {
       logLock.close();
     }
   }

@@ -38,8 +38,8 @@ import java.util.Set;
  * <ol>
  *   <li>The marker, the genesis and the WAL must name the same member ({@link WalIdentity}).
  *   <li>The WAL must agree with the state copy and with the checkpoint ({@link LogAgreement}).
- *   <li>If neither proves whose WAL it is, as with files of an earlier release, its entries must
- *       fit the checkpoint.
+ *   <li>Without a shared id, as with files of an earlier release, its entries must fit the
+ *       checkpoint.
  *   <li>A WAL that lacks files or its end is opened in a dry run, because its repair could refuse.
  * </ol>
  */
@@ -96,6 +96,9 @@ public final class DirectoryCheck {
     StateCopyOptions copy = WalDamage.stateCopy(directory.member(), forced);
     LogAgreement agreement = new LogAgreement(directory.log(), copy);
     boolean hasEnd = requireOwnWal(agreement);
+    if (forced) {
+      identity.requireNoOtherOwner();
+    }
     if (checkpoint.isEmpty() || StoreDirectory.lacksManifest(directory.store())) {
       // A store that was lost looks like one from before the first checkpoint, but its state copy
       // is current.
@@ -124,7 +127,7 @@ public final class DirectoryCheck {
       throws IOException, DataDirectory.RefusedException {
     boolean paired = identity.verify();
     boolean hasEnd = agreement.requireSameLog();
-    if (!paired && !hasEnd) {
+    if (!paired) {
       ReadOnlyLog wal = ReadOnlyLog.open(directory.log());
       if (wal.lastIndex() >= wal.firstIndex()
           && !DataDirectory.hasStarted(directory.member().getParent())) {
@@ -184,7 +187,7 @@ public final class DirectoryCheck {
         && wal.missing(1, commit).isEmpty()
         && !histories.isEmpty()
         && !histories.contains(history.id())) {
-      throw identity.foreign("it begins another history than that of the checkpoint");
+      throw identity.foreign("it begins another history than that of " + directory.store());
     }
   }
 

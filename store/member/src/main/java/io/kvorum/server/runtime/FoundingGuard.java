@@ -63,6 +63,7 @@ final class FoundingGuard implements MessageGuard {
     return awaited.isEmpty() || !electsEmptyLog;
   }
 
+  @SuppressWarnings("EnumOrdinal") // The peer protocol encodes a type as its ordinal.
   private static boolean is(RaftMessage message, Type one, Type other) {
     return message.getType() == one.ordinal() || message.getType() == other.ordinal();
   }

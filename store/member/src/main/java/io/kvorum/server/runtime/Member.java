@@ -124,7 +124,12 @@ final class Member implements AutoCloseable {
       member.consensus.node.replay();
       return member;
     } catch (StoreCorruptException damaged) {
-      throw damaged(damaged);
+      throw damaged(
+          new IOException(
+              damaged.getMessage()
+                  + ". If no other member and no backup has the data, save the intact keys with"
+                  + " kvorum export --skip-damaged",
+              damaged));
     }
   }
 

@@ -13,6 +13,7 @@ import io.kvorum.server.maintenance.RepairLog;
 import io.kvorum.server.share.Ledger;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.Random;
 
 /** The files and threads that a member opens before it is composed. */
 record MemberResources(
@@ -47,7 +48,9 @@ record MemberResources(
     try {
       StoreRepairs storeRepairs =
           new StoreRepairs(
-              repairs, new StoreIdentity(directory, genesis), new SetAsideTrimmer(directory));
+              repairs,
+              new StoreIdentity(directory, genesis, new Random()),
+              new SetAsideTrimmer(directory));
       var storeOptions =
           new MvccOptions(MvccOptions.DEFAULT.reserveBytes(), false, failPoint, progress);
       store =

@@ -34,17 +34,20 @@ record StoreChecks(
     if (states.values().stream().noneMatch(MachineState::hasStandby)) {
       requireNone(survey.foreignSegment());
     }
+    if (ForceGuard.of(config.cluster(), genesis.memberId(), directory).isFirstUse()) {
+      return;
+    }
     // With peers, a newer file can be part of a snapshot, and they notice a member that was rolled
     // back.
     Optional<StoreSurvey.NewerFile> newer = survey.newerFile();
     if (newer.isPresent()
         && StoreOpener.peerUrls(config, directory, genesis).isEmpty()
-        && !ForceGuard.of(config.cluster(), genesis.memberId(), directory).isFirstUse()
         && endsBefore(newer.get().appliedIndex())) {
       throw refused(
           "%s is newer than %s and than the WAL in %s. Put back the newer manifest and WAL, or accept the loss of the later writes by starting once with --force-new-cluster"
               .formatted(newer.get().file(), states.firstEntry().getKey(), directory.log()));
     }
+    identity.requireLastStart();
   }
 
   private boolean endsBefore(long index) throws IOException {

@@ -10,14 +10,15 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.SequencedMap;
+import java.util.random.RandomGenerator;
 
 /**
  * Ties a store to its member and its history, also when both manifests are lost.
  *
  * <ol>
- *   <li>As soon as the history has an id, and whenever that changes, a {@link StoreOwner} is
- *       written to {@code member/history}, and then to {@code member/store/OWNER}. Each stands in
- *       for the other.
+ *   <li>At each start, and whenever the history gets an id, a {@link StoreOwner} is written to
+ *       {@code member/history}, and then to {@code member/store/OWNER}. Each stands in for the
+ *       other.
  *   <li>A start compares them with each other, with the genesis and with the manifests.
  *   <li>A forced start changes the id in the manifest first, and 0.5.0 changes it only there.
  *       Another id of the same origin is therefore accepted if the two files agree.
@@ -33,12 +34,14 @@ final class StoreIdentity {
   private final Optional<StoreOwner> ofMember;
   private final Optional<StoreOwner> ofStore;
   private final boolean separateVolume;
+  private final long start;
 
   // The starting thread uses these fields, and then Raft's thread.
   private History history;
   private History written = History.UNKNOWN;
 
-  StoreIdentity(DataDirectory directory, Genesis genesis) throws IOException {
+  StoreIdentity(DataDirectory directory, Genesis genesis, RandomGenerator random)
+      throws IOException {
     this.directory = directory;
     this.genesis = genesis;
     Path store = directory.store();
@@ -49,6 +52,8 @@ final class StoreIdentity {
     this.separateVolume =
         CheckedFiles.isSymbolicLink(store)
             || (CheckedFiles.exists(store) && MountPoints.contains(store));
+    long count = ofMember.or(() -> ofStore).map(StoreOwner::startCount).orElse(0L) + 1;
+    this.start = (count << Integer.SIZE) | Integer.toUnsignedLong(random.nextInt());
     this.history = ofMember.or(() -> ofStore).map(StoreOwner::history).orElse(History.UNKNOWN);
   }
 
@@ -102,6 +107,19 @@ final class StoreIdentity {
     }
   }
 
+  /** Refuses the store of a copy that has the same history id, but has been started separately. */
+  void requireLastStart() throws StartException {
+    if (ofMember.isPresent()
+        && ofStore.isPresent()
+        && ofStore.get().start() != ofMember.get().start()
+        && ofStore.get().startCount() >= ofMember.get().startCount()) {
+      throw StoreChecks.mixedUp(
+          storeFile
+              + " shows that the store was last used with another copy of "
+              + directory.member());
+    }
+  }
+
   private void requireMember(Path file, Optional<StoreOwner> owner) throws StartException {
     if (owner.isPresent() && owner.get().memberId() != genesis.memberId()) {
       throw foreign(file, "member", owner.get().memberId(), genesis.memberId());
@@ -123,7 +141,7 @@ final class StoreIdentity {
     if (!current.isKnown() || current.equals(written)) {
       return;
     }
-    StoreOwner owner = new StoreOwner(genesis.memberId(), current, separateVolume);
+    StoreOwner owner = new StoreOwner(genesis.memberId(), current, separateVolume, start);
     try {
       directory.guard().check();
       owner.write(memberFile);

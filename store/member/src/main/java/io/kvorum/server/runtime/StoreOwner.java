@@ -11,9 +11,14 @@ import java.util.Optional;
  * Says whose data a directory holds. The file is a CRC-32C followed by the components.
  *
  * @param separateVolume whether the store's directory is a link or a mount point
+ * @param start identifies the last start: a count in the upper half, and a random lower half
  */
-record StoreOwner(long memberId, History history, boolean separateVolume) {
-  private static final int BYTES = 3 * Long.BYTES + 1;
+record StoreOwner(long memberId, History history, boolean separateVolume, long start) {
+  private static final int BYTES = 4 * Long.BYTES + 1;
+
+  long startCount() {
+    return start >>> Integer.SIZE;
+  }
 
   /** Returns nothing if the file is missing or damaged. */
   static Optional<StoreOwner> read(Path file) throws IOException {
@@ -24,7 +29,10 @@ record StoreOwner(long memberId, History history, boolean separateVolume) {
         .map(
             in ->
                 new StoreOwner(
-                    in.getLong(), new History(in.getLong(), in.getLong()), in.get() != 0));
+                    in.getLong(),
+                    new History(in.getLong(), in.getLong()),
+                    in.get() != 0,
+                    in.getLong()));
   }
 
   /** Writes the file durably, unless it has this content. */
@@ -40,6 +48,7 @@ record StoreOwner(long memberId, History history, boolean separateVolume) {
         .putLong(history.id())
         .putLong(history.origin())
         .put((byte) (separateVolume ? 1 : 0))
+        .putLong(start)
         .array();
   }
 }

@@ -1,6 +1,10 @@
 package io.kvorum.server.runtime;
 
 import java.io.IOException;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -15,6 +19,7 @@ import java.util.random.RandomGenerator;
 record WalIdentity(Path member, Path log) {
   static final String NAME = "kvorum-identity";
   private static final String PAIR = "wal-id";
+  private static final String LAST_USER = "member-directory";
   private static final List<String> IDS = List.of("cluster-id", "member-id");
 
   static boolean isOwn(String fileName) {
@@ -54,6 +59,22 @@ record WalIdentity(Path member, Path log) {
     return own.containsKey(PAIR);
   }
 
+  /** Refuses to end the history of a WAL that the original of this data directory still needs. */
+  void requireNoOtherOwner() throws IOException, DataDirectory.RefusedException {
+    Path other =
+        log.resolve(URLDecoder.decode(read().getProperty(LAST_USER, ""), StandardCharsets.UTF_8));
+    // A directory that this user cannot read belongs to somebody who has another WAL.
+    if (!Files.isReadable(other.resolve(MarkerFile.NAME)) || Files.isSameFile(other, member)) {
+      return;
+    }
+    Path itsLog = Objects.requireNonNullElse(DataDirectory.logOf(other), other.resolve("log"));
+    if (DirectoryLock.inode(itsLog).equals(DirectoryLock.inode(log))) {
+      throw new DataDirectory.RefusedException(
+          "a forced start would replace the WAL in %s, which %s has used last. Give %s its own copy of the WAL, or move the other directory away"
+              .formatted(log, other.getParent(), member.getParent()));
+    }
+  }
+
   DataDirectory.RefusedException foreign(String evidence) {
     return new DataDirectory.RefusedException(
         "the WAL in %s does not belong to %s: %s. Check --data-dir, --wal-dir and their mounts. A new or restored member needs an empty WAL directory"
@@ -74,6 +95,8 @@ record WalIdentity(Path member, Path log) {
     }
     own.keySet().removeIf(key -> !key.equals(PAIR) && !IDS.contains(key));
     own.setProperty("format", "1");
+    own.setProperty(
+        LAST_USER, URLEncoder.encode(member.toAbsolutePath().toString(), StandardCharsets.UTF_8));
     if (own.equals(read())) {
       var _ = file().repair();
     } else {

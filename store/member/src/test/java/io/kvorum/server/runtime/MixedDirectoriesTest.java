@@ -134,6 +134,8 @@ final class MixedDirectoriesTest {
     Path member = home.resolve(data).resolve("member");
     if (minor < 6) {
       new WalIdentity(member, home.resolve(wal)).unpair();
+      Files.delete(member.resolve("history"));
+      Files.delete(member.resolve("store/OWNER"));
     }
     if (minor < 5) {
       Files.delete(member.resolve(WalDamage.STATE_COPY));
@@ -176,6 +178,51 @@ final class MixedDirectoriesTest {
   }
 
   @Test
+  void aForeignStoreOfAnEarlierReleaseIsNotAdopted() throws Exception {
+    for (String name : List.of("a", "b")) {
+      put(name, name + "-wal", name);
+      asOfRelease(5, name, name + "-wal");
+    }
+    move("a/member/store", "own");
+    move("b/member/store", "a/member/store");
+    assertRefused("begins another history", "a", "a-wal");
+  }
+
+  @Test
+  void theStoreOfACopyThatWasUsedTooIsRefused() throws Exception {
+    put("a", "", "0");
+    copy("a", "b");
+    put("a", "", "1");
+    put("b", "", "2");
+    move("a/member/store", "own");
+    move("b/member/store", "a/member/store");
+    assertRefused("was last used with another copy", "a", "");
+  }
+
+  @Test
+  void aCopyIsNotForcedOnTheWalOfItsOriginal() throws Exception {
+    put("a", "wal", "1");
+    copy("a", "b");
+    assertRefused("its own copy of the WAL", "b", "wal", "--force-new-cluster");
+    move("a", "moved");
+    assertThat(get("moved", "wal", "--force-new-cluster")).isEqualTo("1");
+  }
+
+  @Test
+  void theLinkedStoreOfARunningMemberIsRefused() throws Exception {
+    put("a", "", "1");
+    move("a/member/store", "volume");
+    copy("a", "b");
+    for (String name : List.of("a", "b")) {
+      Files.createSymbolicLink(home.resolve(name + "/member/store"), home.resolve("volume"));
+    }
+    try (Running _ = new Running("a", "")) {
+      assertThatThrownBy(() -> new Running("b", ""))
+          .hasMessageContaining("store is in use by another process");
+    }
+  }
+
+  @Test
   void theWalOfARunningMemberIsRefused() throws Exception {
     put("a", "wal", "1");
     copy("a", "b");
@@ -200,7 +247,9 @@ final class MixedDirectoriesTest {
       member.put("wednesday");
     }
     assertRefused("is older than the WAL", "monday", "wal");
+    move("a", "unmounted");
     assertRefused("is older than the WAL", "monday", "wal", "--force-new-cluster");
+    move("unmounted", "a");
     move("a/member/store", "store");
     move("monday/member/store", "a/member/store");
     assertRefused("is older than the WAL", "a", "wal");

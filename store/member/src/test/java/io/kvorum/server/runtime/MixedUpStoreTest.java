@@ -173,13 +173,15 @@ class MixedUpStoreTest {
     create(1);
     write(member, "own");
     byte[] earlier = Files.readAllBytes(member.store().resolve("OWNER"));
+    var first = StoreOwner.read(member.store().resolve("OWNER")).orElseThrow().history();
     write(member, "forced", "--force-new-cluster", "--force-new-cluster-token=new");
-    byte[] later = Files.readAllBytes(member.store().resolve("OWNER"));
-    assertThat(later).isNotEqualTo(earlier);
+    var later = StoreOwner.read(member.store().resolve("OWNER")).orElseThrow().history();
+    assertThat(later).isNotEqualTo(first);
     Files.write(member.store().resolve("OWNER"), earlier);
     Files.write(member.root.resolve("member/history"), earlier);
     assertServes("forced");
-    assertThat(member.root.resolve("member/history")).hasBinaryContent(later);
+    assertThat(StoreOwner.read(member.root.resolve("member/history")).map(StoreOwner::history))
+        .contains(later);
   }
 
   @Test

@@ -104,7 +104,7 @@ final class LogOpener {
     Disk disk = options.disk();
     Optional<StateCopy.Content> read = new LogAgreement(disk, directory, copy).copyForRepair();
     if (read.isEmpty()) {
-      StateInference inference = new StateInference();
+      StateInference inference = new StateInference(copy.isForced());
       DamagedLogScan.run(disk, directory, _ -> 0, inference);
       read = inference.result(checkpointIndex);
     }

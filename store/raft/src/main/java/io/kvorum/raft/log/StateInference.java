@@ -16,6 +16,7 @@ import java.util.Optional;
  */
 final class StateInference implements DamagedLogScan.Visitor {
   private final MemoryTail tail = new MemoryTail(0, 0, 0);
+  private final boolean forced;
   private HardState state = HardState.EMPTY;
   private boolean stateKnown;
   private boolean logKnown;
@@ -23,6 +24,11 @@ final class StateInference implements DamagedLogScan.Visitor {
   private Segment last;
   private long lastOffset;
   private long lastFileBytes;
+
+  /** A forced start leaves the cluster, so it need not know a vote in a lost later file. */
+  StateInference(boolean forced) {
+    this.forced = forced;
+  }
 
   @Override
   public void header(Segment segment) {
@@ -73,7 +79,7 @@ final class StateInference implements DamagedLogScan.Visitor {
 
   @Override
   public void gap(Segment segment, long offset) {
-    stateKnown = false;
+    stateKnown &= forced;
     logKnown = false;
   }
 
@@ -88,7 +94,7 @@ final class StateInference implements DamagedLogScan.Visitor {
   Optional<StateCopy.Content> result(long checkpointIndex) {
     if (!stateKnown
         || lastHeaderSequence != last.sequence()
-        || lastFileBytes < lastOffset + RecordFormat.HEADER_BYTES
+        || (!forced && lastFileBytes < lastOffset + RecordFormat.HEADER_BYTES)
         || tail.baseIndex() > checkpointIndex) {
       return Optional.empty();
     }

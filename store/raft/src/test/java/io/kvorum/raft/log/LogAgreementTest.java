@@ -131,6 +131,20 @@ final class LogAgreementTest {
   }
 
   @Test
+  void aForcedStartKeepsAllEntriesOfACopyThatMissedTheNewestFile() throws IOException {
+    write("a", 1, 1);
+    copy("a.state", "older");
+    write("a", 1, 7);
+    Files.delete(home.resolve(file("a", 3)));
+    var forced = new StateCopyOptions(home.resolve("older"), 1, true);
+    try (var log =
+        SegmentedLog.open(home.resolve("a"), LogOptions.defaults(), LogVolume.UNLIMITED, forced)) {
+      assertThat(LogFixture.all(log)).hasSize(6);
+      assertThat(log.lostTerm()).isEqualTo(1);
+    }
+  }
+
+  @Test
   void aForeignFileWithEqualIndexesAndTermsSuppliesNoEntry() throws IOException {
     write("a", 1, 9);
     write("b", 1, 9);

@@ -101,7 +101,7 @@ public record Pruning(Repository repository, PrunePlan plan, Instant now) {
     if (!newest.isEmpty()) {
       throw new BackupException(
           Reason.CONTENT_CORRUPT,
-          "nothing was deleted, because the newest backup, %s, cannot be restored: %s; take a backup first. If there is no space for one, make sure that no backup is running, and run: %s --cascade --grace=0"
+          "nothing was deleted, because the newest backup, %s, cannot be restored: %s; check that the whole repository is mounted, and otherwise take a backup first. If there is no space for one, make sure that no backup is running, and run: %s --cascade --grace=0"
               .formatted(
                   newest.getFirst(),
                   broken.get(newest.getFirst()).text(),
