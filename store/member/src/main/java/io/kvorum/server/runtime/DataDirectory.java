@@ -99,8 +99,15 @@ public final class DataDirectory implements AutoCloseable {
   public static final class RefusedException extends Exception {
     private static final long serialVersionUID = 1L;
 
+    final DataState state;
+
     public RefusedException(String message) {
+      this(message, DataState.REFUSED);
+    }
+
+    RefusedException(String message, DataState state) {
       super(message);
+      this.state = state;
     }
   }
 

@@ -23,7 +23,8 @@ public enum DataState {
   public static DataState of(Throwable failure) {
     return switch (failure) {
       case StartException start -> start.dataState();
-      case DataDirectory.RefusedException _, WriteGuard.ReplacedException _ -> REFUSED;
+      case DataDirectory.RefusedException refused -> refused.state;
+      case WriteGuard.ReplacedException _ -> REFUSED;
       case DivergedLogException _ -> DIVERGED;
       case UncheckedIOException unchecked -> of(unchecked.getCause());
       default -> UNKNOWN;

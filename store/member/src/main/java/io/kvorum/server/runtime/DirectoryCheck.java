@@ -82,7 +82,8 @@ public final class DirectoryCheck {
         throw new DataDirectory.RefusedException(
             directory.member()
                 + " has lost both copies of the file genesis; put one back, or replace this"
-                + " member");
+                + " member",
+            DataState.DAMAGED);
       }
       beforeReading();
       return;

@@ -73,7 +73,7 @@ final class MarkerFile {
   }
 
   DataDirectory.RefusedException damaged() {
-    return new DataDirectory.RefusedException("damaged marker file " + path);
+    return new DataDirectory.RefusedException("damaged marker file " + path, DataState.DAMAGED);
   }
 
   private static byte[] withChecksum(String properties) {

@@ -128,7 +128,7 @@ public final class Server implements AutoCloseable {
     } catch (BindException taken) {
       throw new StartException("failed to start", taken.getMessage());
     } catch (DataDirectory.RefusedException | LogContradictionException | NewerFormatException | WriteGuard.ReplacedException refused) {
-      throw new StartException("data directory refused", refused.getMessage());
+      throw new StartException(refused);
     } catch (LogCorruptException damaged) {
       throw Member.damaged(damaged);
     } catch (LogView.DamagedException lost) {

@@ -20,6 +20,12 @@ public final class StartException extends Exception {
     this.event = event;
   }
 
+  /** A refusal of the data directory. */
+  StartException(Exception refusal) {
+    super(refusal.getMessage(), refusal);
+    this.event = REFUSED;
+  }
+
   public String event() {
     return event;
   }
@@ -27,7 +33,7 @@ public final class StartException extends Exception {
   DataState dataState() {
     return switch (event) {
       case DAMAGED -> DataState.DAMAGED;
-      case REFUSED -> DataState.REFUSED;
+      case REFUSED -> getCause() instanceof DataDirectory.RefusedException refused ? refused.state : DataState.REFUSED;
       default -> DataState.UNKNOWN;
     };
   }

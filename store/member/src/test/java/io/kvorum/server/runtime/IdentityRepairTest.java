@@ -1,6 +1,7 @@
 package io.kvorum.server.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.protocol.etcdserverpb.StatusRequest;
@@ -27,6 +28,16 @@ class IdentityRepairTest {
 
   private Path file(String name) {
     return root.resolve("member").resolve(name);
+  }
+
+  @Test
+  void aMarkerWithoutAnIntactCopyIsDamageAndANewerOneIsNot() throws Exception {
+    startAndStop();
+    Files.delete(file("kvorum.copy"));
+    Files.write(file("kvorum"), new byte[64]);
+    assertThat(DataState.of(catchThrowable(this::startAndStop))).isEqualTo(DataState.DAMAGED);
+    Files.writeString(file("kvorum"), "format=3\n");
+    assertThat(DataState.of(catchThrowable(this::startAndStop))).isEqualTo(DataState.REFUSED);
   }
 
   @Test
