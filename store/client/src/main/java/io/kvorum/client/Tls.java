@@ -4,7 +4,6 @@ import io.grpc.ChannelCredentials;
 import io.kvorum.client.x509.CertifiedKey;
 import io.kvorum.client.x509.PemFile;
 import io.kvorum.client.x509.ServerTrust;
-import io.kvorum.client.x509.SystemAuthorities;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;

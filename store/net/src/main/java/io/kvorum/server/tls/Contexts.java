@@ -1,7 +1,7 @@
 package io.kvorum.server.tls;
 
 import io.kvorum.client.x509.LenientTls;
-import io.kvorum.client.x509.SystemAuthorities;
+import io.kvorum.client.SystemAuthorities;
 import io.kvorum.server.config.TlsSettings;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ClientAuth;

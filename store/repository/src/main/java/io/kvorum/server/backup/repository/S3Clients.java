@@ -9,12 +9,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.http.SdkHttpClient;
+import software.amazon.awssdk.http.SystemPropertyTlsKeyManagersProvider;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.regions.Region;
@@ -88,6 +90,11 @@ final class S3Clients {
         .ifPresent(headers -> builder.overrideConfiguration(builder.overrideConfiguration().toBuilder().addExecutionInterceptor(headers).build()));
     options.endpoint().or(() -> gcs ? Optional.of(GCS) : Optional.empty()).ifPresent(endpoint -> S3Endpoint.override(builder, endpoint));
     return builder.build();
+  }
+
+  /** Returns the keys that javax.net.ssl.keyStore names, or null. The JDK has no public method for that. */
+  static KeyManager[] systemKeyManagers() {
+    return SystemPropertyTlsKeyManagersProvider.create().keyManagers();
   }
 
   /** Returns an HTTP client that trusts the given CAs. */

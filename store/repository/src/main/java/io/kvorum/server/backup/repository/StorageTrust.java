@@ -1,9 +1,9 @@
 package io.kvorum.server.backup.repository;
 
 import io.kvorum.client.LimitedInput;
+import io.kvorum.client.SystemAuthorities;
 import io.kvorum.client.x509.PemFile;
 import io.kvorum.client.x509.ServerTrust;
-import io.kvorum.client.x509.SystemAuthorities;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.base.TextFile;
 import java.io.ByteArrayInputStream;
@@ -19,7 +19,6 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
-import software.amazon.awssdk.http.SystemPropertyTlsKeyManagersProvider;
 
 /** The CAs that verify object storage. */
 final class StorageTrust {
@@ -29,7 +28,7 @@ final class StorageTrust {
     try {
       SSLContext context = SSLContext.getInstance("TLS");
       // As in the JDK's default context, javax.net.ssl.keyStore may name a client certificate.
-      context.init(SystemPropertyTlsKeyManagersProvider.create().keyManagers(), trust, null);
+      context.init(S3Clients.systemKeyManagers(), trust, null);
       return context;
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("cannot set up TLS: " + e.getMessage(), e);

@@ -1,6 +1,7 @@
-package io.kvorum.client.x509;
+package io.kvorum.client;
 
-import io.kvorum.client.LimitedInput;
+import io.kvorum.client.x509.PemFile;
+import io.kvorum.client.x509.ServerTrust;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
