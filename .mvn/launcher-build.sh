@@ -23,7 +23,7 @@ lock() { # -n to fail if another process holds the lock, or -x to wait for it
 changed_modules() { # list of sources; prints the directory of each module that differs from "compiled", and "." for all modules
 	if [ -f "$state/compiled" ] && [ -z "${KVORUM_REBUILD:-}" ]; then
 		printf '%s\n' "$1" | LC_ALL=C sort - "$state/compiled" | LC_ALL=C uniq -u | cut -d' ' -f3- |
-			sed -e 's|^pom\.xml$|.|' -e 's|^crds/.*|operator/api|' -e 's|/src/.*||' -e 's|/pom\.xml$||' | sort -u
+			sed -e 's|^pom\.xml$|.|' -e 's|^crds/.*|operator/crd|' -e 's|/src/.*||' -e 's|/pom\.xml$||' | sort -u
 	else
 		echo .
 	fi

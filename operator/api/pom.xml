@@ -45,7 +45,6 @@
     <sourceDirectory>${kvorum.api.sources}</sourceDirectory>
     <resources>
       <resource>
-        <!-- The operator updates the installed CRDs from these files. -->
         <directory>../../crds</directory>
         <targetPath>crds</targetPath>
       </resource>
@@ -73,7 +72,7 @@
   </build>
   <profiles>
     <profile>
-      <!-- Marks every type of the published jar as deprecated. The sources lack the mark, because the operator goes on using them. -->
+      <!-- Marks every type of the published jar as deprecated. The sources stay as they were released. -->
       <id>library</id>
       <properties>
         <kvorum.api.sources>target/library/deprecated</kvorum.api.sources>

@@ -9,11 +9,21 @@
   </parent>
   <artifactId>kvorum-operator-crd</artifactId>
   <name>Kvorum operator CRD types</name>
-  <description>The types of the custom resources that have gained fields since they were published, and the generator of the CRDs.</description>
+  <description>The operator's model of the custom resources, and the generator of the CRDs.</description>
   <dependencies>
+    <dependency>
+      <groupId>io.fabric8</groupId>
+      <artifactId>kubernetes-client-api</artifactId>
+    </dependency>
+    <dependency>
+      <!-- The schemas of the CRDs are generated from these annotations. -->
+      <groupId>io.fabric8</groupId>
+      <artifactId>generator-annotations</artifactId>
+    </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>kvorum-operator-api</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <!-- The compiler generates builders for the annotated records. -->
@@ -40,6 +50,13 @@
     </dependency>
   </dependencies>
   <build>
+    <resources>
+      <resource>
+        <!-- The operator updates the installed CRDs from these files. -->
+        <directory>../../crds</directory>
+        <targetPath>crds</targetPath>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
-import io.kvorum.operator.api.CurrentAction;
+import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.plan.ActionParameters;
 import java.time.Clock;
 import java.time.Instant;
@@ -22,9 +22,9 @@ import org.junit.jupiter.api.Test;
 @Tag("exhaustive")
 class PurityTest {
   private static final String[] PURE = {
-    "io.kvorum.operator.plan..", "io.kvorum.operator.status..", "io.kvorum.operator.desired..", "io.kvorum.operator.api..", "io.kvorum.operator.backup..",
+    "io.kvorum.operator.plan..", "io.kvorum.operator.status..", "io.kvorum.operator.desired..", "io.kvorum.operator.crd..", "io.kvorum.operator.backup..",
     "io.kvorum.operator.schedule..", "io.kvorum.operator.workload..", "io.kvorum.operator.inject..", "io.kvorum.operator.users..",
-    "io.kvorum.operator.quota..", "io.kvorum.operator.crd.."
+    "io.kvorum.operator.quota.."
   };
   private static final JavaClasses CLASSES =
       new ClassFileImporter().withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
@@ -66,7 +66,7 @@ class PurityTest {
 
   @Test
   void fieldsWhoseMeaningDependsOnTheProcedureAreReadThroughParticulars() {
-    noClasses().that().resideOutsideOfPackage("io.kvorum.operator.api").and().doNotBelongToAnyOf(ActionParameters.class)
+    noClasses().that().resideOutsideOfPackage("io.kvorum.operator.crd").and().doNotBelongToAnyOf(ActionParameters.class)
         .should().callMethod(CurrentAction.class, "target")
         .orShould().callMethod(CurrentAction.class, "term")
         .orShould().callMethod(CurrentAction.class, "revision")

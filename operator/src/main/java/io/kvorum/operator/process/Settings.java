@@ -1,6 +1,6 @@
 package io.kvorum.operator.process;
 
-import io.kvorum.operator.api.ImageSpec;
+import io.kvorum.operator.crd.ImageSpec;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.dns.ClusterDns;
 import io.kvorum.operator.observe.RestoreSources;

@@ -1,16 +1,16 @@
 package io.kvorum.operator.console;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.KvorumBackupScheduleStatus;
-import io.kvorum.operator.api.KvorumClusterStatus;
-import io.kvorum.operator.api.KvorumMemberStatus;
-import io.kvorum.operator.api.StandbyStatus;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
+import io.kvorum.operator.crd.KvorumBackupScheduleStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumClusterStatus;
+import io.kvorum.operator.crd.KvorumMemberStatus;
+import io.kvorum.operator.crd.StandbyStatus;
 import io.kvorum.operator.observe.RepairReport;
 import io.kvorum.operator.observe.StandbyReport;
 import io.kvorum.operator.observe.StoreState;

@@ -1,8 +1,8 @@
 package io.kvorum.operator.console;
 
-import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

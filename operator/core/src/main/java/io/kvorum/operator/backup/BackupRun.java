@@ -1,10 +1,9 @@
 package io.kvorum.operator.backup;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.Sizes;
+import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.BackupSpec;
 import io.kvorum.operator.crd.BackupSpec.Destination;
+import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec;
 import io.kvorum.operator.crd.KvorumBackupSpec.Type;
@@ -13,6 +12,7 @@ import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.crd.KvorumBackupStatus.Verification;
 import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.Sizes;
 import io.kvorum.operator.desired.BackupJob.Kind;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.EventReason;

@@ -1,8 +1,8 @@
 package io.kvorum.operator.backup;
 
 import io.kvorum.client.retention.ChainRetention;
-import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.crd.BackupSpec.Destination;
+import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus.Artefact;
 import java.util.ArrayDeque;

@@ -1,7 +1,7 @@
 package io.kvorum.operator.backup;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;

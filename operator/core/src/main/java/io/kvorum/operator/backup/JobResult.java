@@ -5,7 +5,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
-import io.kvorum.operator.api.Api;
+import io.kvorum.operator.crd.Api;
 import java.time.DateTimeException;
 import java.util.Optional;
 

@@ -1,14 +1,14 @@
 package io.kvorum.operator.backup;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.Sizes;
+import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.BackupSpec;
+import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumBackupSpec.Type;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Artefact;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
+import io.kvorum.operator.crd.Sizes;
 import io.kvorum.operator.desired.BackupJob.Kind;
 import io.kvorum.operator.desired.BackupStorage;
 import io.kvorum.operator.desired.Names;

@@ -1,8 +1,8 @@
 package io.kvorum.operator.backup;
 
-import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.crd.BootstrapSpec;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumOperation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,10 +1,10 @@
 package io.kvorum.operator.backup;
 
-import io.kvorum.operator.api.Condition;
 import io.kvorum.operator.crd.BackupSpec;
 import io.kvorum.operator.crd.BackupSpec.Destination;
 import io.kvorum.operator.crd.BootstrapSpec.EtcdSnapshot;
 import io.kvorum.operator.crd.BootstrapSpec.Recovery;
+import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.desired.BackupStorage;

@@ -1,6 +1,6 @@
 package io.kvorum.operator.backup;
 
-import io.kvorum.operator.api.Condition;
+import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec.DeletionPolicy;
 import io.kvorum.operator.crd.KvorumBackupStatus;

@@ -1,8 +1,8 @@
 package io.kvorum.operator.backup;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition;
+import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.BackupSpec.Destination;
+import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.desired.BackupJob.Kind;

@@ -2,8 +2,8 @@ package io.kvorum.operator.backup;
 
 import io.kvorum.client.retention.ChainRetention;
 import io.kvorum.client.retention.RetentionPolicy;
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumBackupSpec.Type;

@@ -1,6 +1,6 @@
 package io.kvorum.operator.backup;
 
-import io.kvorum.operator.api.KvorumBackupScheduleStatus;
+import io.kvorum.operator.crd.KvorumBackupScheduleStatus;
 import io.kvorum.operator.event.PlannedEvent;
 import java.time.Duration;
 import java.util.List;

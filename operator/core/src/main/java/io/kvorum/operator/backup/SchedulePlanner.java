@@ -1,9 +1,9 @@
 package io.kvorum.operator.backup;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.KvorumBackupScheduleStatus;
+import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupScheduleSpec;
+import io.kvorum.operator.crd.KvorumBackupScheduleStatus;
 import io.kvorum.operator.crd.KvorumBackupSpec;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.desired.Names;

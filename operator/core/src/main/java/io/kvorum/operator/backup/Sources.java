@@ -1,11 +1,11 @@
 package io.kvorum.operator.backup;
 
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.KvorumClusterStatus;
-import io.kvorum.operator.api.KvorumClusterStatus.Member;
-import io.kvorum.operator.api.KvorumMemberStatus.Phase;
-import io.kvorum.operator.api.KvorumMemberStatus.Role;
+import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumClusterStatus;
+import io.kvorum.operator.crd.KvorumClusterStatus.Member;
+import io.kvorum.operator.crd.KvorumMemberStatus.Phase;
+import io.kvorum.operator.crd.KvorumMemberStatus.Role;
 import java.util.Comparator;
 import java.util.Optional;
 

@@ -3,9 +3,9 @@ package io.kvorum.operator.desired;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.ContainerBuilder;
 import io.fabric8.kubernetes.api.model.Volume;
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.StandbyStatus;
+import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.StandbyStatus;
 import java.util.List;
 import java.util.Map;
 

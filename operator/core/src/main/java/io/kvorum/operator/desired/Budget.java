@@ -2,9 +2,9 @@ package io.kvorum.operator.desired;
 
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudgetBuilder;
-import io.kvorum.operator.api.KvorumMember;
-import io.kvorum.operator.api.KvorumMemberStatus.Role;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumMember;
+import io.kvorum.operator.crd.KvorumMemberStatus.Role;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;

@@ -1,6 +1,6 @@
 package io.kvorum.operator.desired;
 
-import io.kvorum.operator.api.ImageSpec;
+import io.kvorum.operator.crd.ImageSpec;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.kvorum.operator.desired;
 
 import io.fabric8.kubernetes.api.model.LocalObjectReference;
-import io.kvorum.operator.api.ImageSpec;
+import io.kvorum.operator.crd.ImageSpec;
 import io.kvorum.operator.crd.KvorumCluster;
 import java.util.List;
 import java.util.Map;

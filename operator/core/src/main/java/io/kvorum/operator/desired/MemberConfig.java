@@ -1,9 +1,9 @@
 package io.kvorum.operator.desired;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.StartMode;
-import io.kvorum.operator.api.TlsSpec;
+import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumClusterSpec;
+import io.kvorum.operator.crd.StartMode;
+import io.kvorum.operator.crd.TlsSpec;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;

@@ -2,8 +2,8 @@ package io.kvorum.operator.desired;
 
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResourceBuilder;
-import io.kvorum.operator.api.StandbySpec;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.StandbySpec;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

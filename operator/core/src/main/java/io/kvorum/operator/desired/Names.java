@@ -1,6 +1,6 @@
 package io.kvorum.operator.desired;
 
-import io.kvorum.operator.api.Api;
+import io.kvorum.operator.crd.Api;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -57,7 +57,7 @@ public final class Names {
   /** Annotation of PVCs: the storage class that the operator asked for, empty for the default one. An admission policy may rewrite the PVC's. */
   public static final String STORAGE_CLASS = Api.GROUP + "/storage-class";
 
-  /** Annotation of pods: {@link io.kvorum.operator.api.StartMode} that they were started in. */
+  /** Annotation of pods: {@link io.kvorum.operator.crd.StartMode} that they were started in. */
   public static final String START_MODE = Api.GROUP + "/start-mode";
 
   /** Annotation of pods: the cluster token that they were started with. */

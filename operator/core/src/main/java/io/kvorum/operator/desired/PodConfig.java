@@ -2,10 +2,10 @@ package io.kvorum.operator.desired;
 
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
-import io.kvorum.operator.api.KvorumMemberSpec;
-import io.kvorum.operator.api.StartMode;
-import io.kvorum.operator.api.TlsSpec;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumMemberSpec;
+import io.kvorum.operator.crd.StartMode;
+import io.kvorum.operator.crd.TlsSpec;
 import java.util.Map;
 import java.util.TreeMap;
 

@@ -2,10 +2,10 @@ package io.kvorum.operator.desired;
 
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.PodTemplate;
-import io.kvorum.operator.api.StorageSpec;
+import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.PodTemplate;
+import io.kvorum.operator.crd.StorageSpec;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -3,11 +3,11 @@ package io.kvorum.operator.desired;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
-import io.kvorum.operator.api.PodTemplate;
-import io.kvorum.operator.api.StartMode;
-import io.kvorum.operator.api.TlsSpec;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterSpec;
+import io.kvorum.operator.crd.PodTemplate;
+import io.kvorum.operator.crd.StartMode;
+import io.kvorum.operator.crd.TlsSpec;
 import java.util.TreeMap;
 
 /**

@@ -1,6 +1,6 @@
 package io.kvorum.operator.desired;
 
-import io.kvorum.operator.api.Api;
+import io.kvorum.operator.crd.Api;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;

@@ -1,6 +1,6 @@
 package io.kvorum.operator.event;
 
-import io.kvorum.operator.api.Api;
+import io.kvorum.operator.crd.Api;
 
 /** All reasons of Events that the operator sends; names are what {@code kubectl describe} shows. Warnings ask for a look, the others tell of progress. */
 public enum EventReason {

@@ -1,7 +1,7 @@
 package io.kvorum.operator.event;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Condition;
 import java.time.Instant;
 import java.util.Optional;
 

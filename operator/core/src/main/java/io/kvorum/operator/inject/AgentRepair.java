@@ -3,7 +3,7 @@ package io.kvorum.operator.inject;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.OwnerReference;
 import io.fabric8.kubernetes.api.model.Pod;
-import io.kvorum.operator.api.Condition;
+import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.workload.Declaration;
 import io.kvorum.operator.workload.Declaration.ClusterRef;

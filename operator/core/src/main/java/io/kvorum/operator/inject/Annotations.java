@@ -1,6 +1,6 @@
 package io.kvorum.operator.inject;
 
-import io.kvorum.operator.api.Api;
+import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.workload.Declaration;
 import java.util.ArrayList;
 import java.util.Comparator;

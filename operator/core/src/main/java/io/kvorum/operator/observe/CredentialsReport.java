@@ -1,6 +1,6 @@
 package io.kvorum.operator.observe;
 
-import io.kvorum.operator.api.Condition.Status;
+import io.kvorum.operator.crd.Condition.Status;
 
 /**
  * What the condition CredentialsKept says: whether this site has the credentials of the users that

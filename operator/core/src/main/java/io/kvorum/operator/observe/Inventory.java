@@ -1,6 +1,6 @@
 package io.kvorum.operator.observe;
 
-import io.kvorum.operator.api.Api;
+import io.kvorum.operator.crd.Api;
 import java.time.Instant;
 import java.util.List;
 

@@ -1,10 +1,10 @@
 package io.kvorum.operator.observe;
 
-import io.kvorum.operator.api.KvorumMember;
-import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumMember;
+import io.kvorum.operator.crd.KvorumOperation;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

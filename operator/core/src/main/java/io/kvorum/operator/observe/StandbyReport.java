@@ -1,6 +1,6 @@
 package io.kvorum.operator.observe;
 
-import io.kvorum.operator.api.StandbyStatus;
+import io.kvorum.operator.crd.StandbyStatus;
 import java.time.Instant;
 import java.util.Optional;
 

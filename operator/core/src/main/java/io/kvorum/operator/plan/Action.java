@@ -1,8 +1,8 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.KvorumMemberSpec.JoinMode;
-import io.kvorum.operator.api.StartMode;
 import io.kvorum.operator.backup.BackupAction;
+import io.kvorum.operator.crd.KvorumMemberSpec.JoinMode;
+import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.desired.SeedRestore;
 import io.kvorum.operator.observe.Observation.Certificates;
 import io.kvorum.operator.quota.QuotaChange;

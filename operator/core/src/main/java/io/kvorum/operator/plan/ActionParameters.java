@@ -1,7 +1,7 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.CurrentActionBuilder;
+import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.CurrentActionBuilder;
 import java.util.List;
 
 /**

@@ -1,19 +1,19 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.backup.BackupOwnership;
 import io.kvorum.operator.backup.Chains;
 import io.kvorum.operator.backup.JobResult;
 import io.kvorum.operator.backup.Provenance;
 import io.kvorum.operator.backup.RestoreSourceCheck;
 import io.kvorum.operator.backup.Turns;
+import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.BackupSpec;
+import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
+import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.schedule.Cron;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.Observation.Termination;
 import java.util.List;

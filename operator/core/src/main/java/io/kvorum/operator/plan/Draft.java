@@ -1,14 +1,14 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.KvorumMemberStatus;
-import io.kvorum.operator.api.KvorumMemberStatus.Phase;
-import io.kvorum.operator.api.KvorumMemberStatusBuilder;
-import io.kvorum.operator.api.KvorumOperation;
-import io.kvorum.operator.api.KvorumOperationStatus;
-import io.kvorum.operator.api.KvorumOperationStatusBuilder;
-import io.kvorum.operator.api.MemoryBuilder;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.KvorumMemberStatus;
+import io.kvorum.operator.crd.KvorumMemberStatus.Phase;
+import io.kvorum.operator.crd.KvorumMemberStatusBuilder;
+import io.kvorum.operator.crd.KvorumOperation;
+import io.kvorum.operator.crd.KvorumOperationStatus;
+import io.kvorum.operator.crd.KvorumOperationStatusBuilder;
+import io.kvorum.operator.crd.MemoryBuilder;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.plan.Plan.Progress;

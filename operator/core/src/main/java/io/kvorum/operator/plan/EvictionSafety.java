@@ -1,6 +1,6 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.CurrentAction;
+import io.kvorum.operator.crd.CurrentAction;
 import java.util.Set;
 
 /**

@@ -1,6 +1,6 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.Api;
+import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.BootstrapSpec;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.observe.Inventory.BootstrapMatch;

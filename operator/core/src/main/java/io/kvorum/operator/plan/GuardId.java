@@ -1,6 +1,6 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.Api;
+import io.kvorum.operator.crd.Api;
 
 /** Identifies what blocks a change: one of the safety guards, or a reason to wait. */
 public enum GuardId {

@@ -1,8 +1,8 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.KvorumMemberStatusBuilder;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.KvorumMemberStatusBuilder;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.plan.StorageHealth.State;
 import java.util.Arrays;

@@ -1,8 +1,8 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.Condition.Status;
-import io.kvorum.operator.api.Sizes;
+import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.Condition.Status;
+import io.kvorum.operator.crd.Sizes;
 import io.kvorum.operator.event.FatalLine;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.observe.Observation.PodState;

@@ -1,9 +1,9 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.Condition.Status;
-import io.kvorum.operator.api.CurrentAction;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.Condition.Status;
+import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.event.TransitionTime;
 import io.kvorum.operator.observe.LongWork.Advance;

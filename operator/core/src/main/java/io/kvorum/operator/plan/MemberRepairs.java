@@ -1,8 +1,8 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.Condition.Status;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.Condition.Status;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.TransitionTime;
 import io.kvorum.operator.observe.RepairReport;

@@ -1,10 +1,10 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.KvorumMember;
-import io.kvorum.operator.api.KvorumMemberSpec;
-import io.kvorum.operator.api.KvorumMemberStatus;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.KvorumMember;
+import io.kvorum.operator.crd.KvorumMemberSpec;
+import io.kvorum.operator.crd.KvorumMemberStatus;
 import io.kvorum.operator.observe.Observation.ClaimState;
 import io.kvorum.operator.observe.Observation.NodeState;
 import io.kvorum.operator.observe.Observation.PodState;

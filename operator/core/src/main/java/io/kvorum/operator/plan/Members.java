@@ -1,11 +1,11 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.KvorumMemberStatus;
-import io.kvorum.operator.api.KvorumMemberStatus.Phase;
-import io.kvorum.operator.api.KvorumMemberStatus.Role;
-import io.kvorum.operator.api.KvorumMemberStatusBuilder;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.KvorumMemberStatus;
+import io.kvorum.operator.crd.KvorumMemberStatus.Phase;
+import io.kvorum.operator.crd.KvorumMemberStatus.Role;
+import io.kvorum.operator.crd.KvorumMemberStatusBuilder;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;

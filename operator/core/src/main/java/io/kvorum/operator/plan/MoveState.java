@@ -1,9 +1,9 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.KvorumClusterStatus;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.plan.ActionParameters.Destination;
 import java.util.Arrays;
 import java.util.Optional;

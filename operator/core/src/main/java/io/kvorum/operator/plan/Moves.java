@@ -1,6 +1,6 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.UpdateSpec;
+import io.kvorum.operator.crd.UpdateSpec;
 import io.kvorum.operator.desired.Spread;
 import io.kvorum.operator.observe.Placement.Node;
 import java.time.Instant;

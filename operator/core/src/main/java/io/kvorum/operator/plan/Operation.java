@@ -1,6 +1,6 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.KvorumOperationSpec;
+import io.kvorum.operator.crd.KvorumOperationSpec;
 
 /** What a KvorumOperation asks for, as one word. */
 public final class Operation {

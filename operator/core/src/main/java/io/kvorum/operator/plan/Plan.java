@@ -1,9 +1,9 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.KvorumClusterStatus.Memory;
-import io.kvorum.operator.api.KvorumMemberStatus;
-import io.kvorum.operator.api.KvorumOperationStatus;
+import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.KvorumClusterStatus.Memory;
+import io.kvorum.operator.crd.KvorumMemberStatus;
+import io.kvorum.operator.crd.KvorumOperationStatus;
 import io.kvorum.operator.event.PlannedEvent;
 import java.time.Duration;
 import java.util.List;

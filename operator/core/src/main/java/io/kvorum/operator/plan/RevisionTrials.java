@@ -1,9 +1,9 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.ImageSpec;
-import io.kvorum.operator.api.UpdateSpec;
+import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.ImageSpec;
+import io.kvorum.operator.crd.UpdateSpec;
 import io.kvorum.operator.desired.Revision;
 import io.kvorum.operator.desired.RevisionRecord;
 import io.kvorum.operator.event.TransitionTime;

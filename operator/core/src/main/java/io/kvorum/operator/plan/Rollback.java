@@ -1,9 +1,9 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.Condition.Status;
-import io.kvorum.operator.api.KvorumClusterStatus.Version;
+import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.Condition.Status;
 import io.kvorum.operator.crd.KvorumClusterSpec;
+import io.kvorum.operator.crd.KvorumClusterStatus.Version;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import java.util.Comparator;
 import java.util.List;

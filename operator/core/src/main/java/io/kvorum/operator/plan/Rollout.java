@@ -1,6 +1,6 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.CurrentAction.Cause;
+import io.kvorum.operator.crd.CurrentAction.Cause;
 import java.util.List;
 
 /** Determines which members a rolling update must still restart. */

@@ -1,8 +1,8 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.MaintenanceSpec;
-import io.kvorum.operator.api.UpdateSpec.Window;
 import io.kvorum.operator.crd.KvorumClusterSpec;
+import io.kvorum.operator.crd.MaintenanceSpec;
+import io.kvorum.operator.crd.UpdateSpec.Window;
 import io.kvorum.operator.schedule.Cron;
 import java.time.Duration;
 import java.time.Instant;

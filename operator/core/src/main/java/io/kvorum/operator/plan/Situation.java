@@ -3,14 +3,14 @@ package io.kvorum.operator.plan;
 import static java.util.function.Function.identity;
 import static java.util.stream.Collectors.toMap;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.backup.Chains;
 import io.kvorum.operator.backup.Turns;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterSpec;
+import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.Observation.ClaimState;
 import io.kvorum.operator.observe.Observation.NodeState;

@@ -1,12 +1,12 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition.Status;
-import io.kvorum.operator.api.KvorumClusterStatus;
-import io.kvorum.operator.api.StandbySpec;
-import io.kvorum.operator.api.StandbyStatus;
-import io.kvorum.operator.api.StandbyStatus.State;
-import io.kvorum.operator.api.StandbyStatusBuilder;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Condition.Status;
+import io.kvorum.operator.crd.KvorumClusterStatus;
+import io.kvorum.operator.crd.StandbySpec;
+import io.kvorum.operator.crd.StandbyStatus;
+import io.kvorum.operator.crd.StandbyStatus.State;
+import io.kvorum.operator.crd.StandbyStatusBuilder;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.observe.Observation;

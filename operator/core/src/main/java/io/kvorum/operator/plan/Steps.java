@@ -1,10 +1,10 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.CurrentAction.Cause;
-import io.kvorum.operator.api.CurrentAction.Type;
-import io.kvorum.operator.api.CurrentActionBuilder;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.CurrentAction.Cause;
+import io.kvorum.operator.crd.CurrentAction.Type;
+import io.kvorum.operator.crd.CurrentActionBuilder;
 import io.kvorum.operator.plan.ActionParameters.Handover;
 import java.time.Duration;
 import java.time.Instant;

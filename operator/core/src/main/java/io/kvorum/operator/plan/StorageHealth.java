@@ -1,7 +1,7 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Sizes;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Sizes;
 import io.kvorum.operator.observe.StoreState.ActiveAlarm;
 import io.kvorum.operator.observe.StoreState.Capacity;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;

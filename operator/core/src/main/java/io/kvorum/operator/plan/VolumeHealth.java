@@ -1,6 +1,6 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.Condition;
+import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.event.EventReason;
 import java.time.Duration;
 import java.util.List;

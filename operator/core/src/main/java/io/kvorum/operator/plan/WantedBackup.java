@@ -1,9 +1,9 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.api.Api;
 import io.kvorum.operator.backup.BackupAction;
 import io.kvorum.operator.backup.Provenance;
 import io.kvorum.operator.backup.Turns;
+import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec;
 import io.kvorum.operator.crd.KvorumBackupSpec.DeletionPolicy;

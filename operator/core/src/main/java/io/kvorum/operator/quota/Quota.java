@@ -1,6 +1,6 @@
 package io.kvorum.operator.quota;
 
-import io.kvorum.operator.api.PrefixQuota;
+import io.kvorum.operator.crd.PrefixQuota;
 
 /**
  * A quota in the store.

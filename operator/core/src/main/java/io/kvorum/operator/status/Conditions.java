@@ -1,10 +1,10 @@
 package io.kvorum.operator.status;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.Condition.Status;
-import io.kvorum.operator.api.KvorumMemberStatus;
-import io.kvorum.operator.api.KvorumMemberStatusBuilder;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.Condition.Status;
+import io.kvorum.operator.crd.KvorumMemberStatus;
+import io.kvorum.operator.crd.KvorumMemberStatusBuilder;
 import io.kvorum.operator.event.Explanation;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.event.TransitionTime;

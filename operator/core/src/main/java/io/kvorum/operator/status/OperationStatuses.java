@@ -1,12 +1,12 @@
 package io.kvorum.operator.status;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.KvorumOperation;
-import io.kvorum.operator.api.KvorumOperationSpec;
-import io.kvorum.operator.api.KvorumOperationStatus;
-import io.kvorum.operator.api.KvorumOperationStatus.Phase;
-import io.kvorum.operator.api.KvorumOperationStatusBuilder;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.KvorumOperation;
+import io.kvorum.operator.crd.KvorumOperationSpec;
+import io.kvorum.operator.crd.KvorumOperationStatus;
+import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
+import io.kvorum.operator.crd.KvorumOperationStatusBuilder;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.plan.Operation;

@@ -1,10 +1,10 @@
 package io.kvorum.operator.status;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.KvorumClusterStatus;
-import io.kvorum.operator.api.KvorumClusterStatusBuilder;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumClusterStatus;
+import io.kvorum.operator.crd.KvorumClusterStatusBuilder;
 import io.kvorum.operator.event.TransitionTime;
 import java.time.Instant;
 import java.util.Optional;

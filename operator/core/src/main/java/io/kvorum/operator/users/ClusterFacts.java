@@ -1,9 +1,9 @@
 package io.kvorum.operator.users;
 
-import io.kvorum.operator.api.TlsSpec;
 import io.kvorum.operator.certificates.KeyPairPem;
 import io.kvorum.operator.certificates.Leaf;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.TlsSpec;
 import io.kvorum.operator.workload.Users;
 import java.util.Optional;
 import java.util.Set;

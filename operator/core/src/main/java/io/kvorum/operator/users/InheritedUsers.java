@@ -1,9 +1,9 @@
 package io.kvorum.operator.users;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition.Status;
-import io.kvorum.operator.api.StandbyStatus;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Condition.Status;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.StandbyStatus;
 import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.observe.CredentialsReport.Reason;
 import io.kvorum.operator.workload.Account;

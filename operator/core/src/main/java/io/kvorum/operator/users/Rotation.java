@@ -1,9 +1,9 @@
 package io.kvorum.operator.users;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition.Status;
-import io.kvorum.operator.api.KvorumUser;
-import io.kvorum.operator.api.KvorumUserSpec;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Condition.Status;
+import io.kvorum.operator.crd.KvorumUser;
+import io.kvorum.operator.crd.KvorumUserSpec;
 import io.kvorum.operator.schedule.Cron;
 import io.kvorum.operator.users.Credentials.Previous;
 import io.kvorum.operator.users.UserStatus.Finding;

@@ -1,6 +1,6 @@
 package io.kvorum.operator.users;
 
-import io.kvorum.operator.api.KvorumUser;
+import io.kvorum.operator.crd.KvorumUser;
 import io.kvorum.operator.desired.ServerOptions;
 import io.kvorum.operator.workload.Account;
 import io.kvorum.operator.workload.Users;

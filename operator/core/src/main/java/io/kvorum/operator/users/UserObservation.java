@@ -1,7 +1,7 @@
 package io.kvorum.operator.users;
 
 import io.fabric8.kubernetes.api.model.Secret;
-import io.kvorum.operator.api.KvorumUser;
+import io.kvorum.operator.crd.KvorumUser;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package io.kvorum.operator.users;
 
 import io.fabric8.kubernetes.api.model.Secret;
-import io.kvorum.operator.api.KvorumUser;
-import io.kvorum.operator.api.KvorumUserStatus;
+import io.kvorum.operator.crd.KvorumUser;
+import io.kvorum.operator.crd.KvorumUserStatus;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.workload.AuthChange;
 import java.util.List;

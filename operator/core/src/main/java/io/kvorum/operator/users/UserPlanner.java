@@ -1,15 +1,15 @@
 package io.kvorum.operator.users;
 
 import io.fabric8.kubernetes.api.model.Secret;
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.Condition.Status;
-import io.kvorum.operator.api.KvorumUser;
-import io.kvorum.operator.api.KvorumUserSpec;
-import io.kvorum.operator.api.KvorumUserSpec.Authentication;
-import io.kvorum.operator.api.KvorumUserSpec.PrefixPermission;
 import io.kvorum.operator.certificates.KeyPairPem;
 import io.kvorum.operator.certificates.Leaf;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.Condition.Status;
+import io.kvorum.operator.crd.KvorumUser;
+import io.kvorum.operator.crd.KvorumUserSpec;
+import io.kvorum.operator.crd.KvorumUserSpec.Authentication;
+import io.kvorum.operator.crd.KvorumUserSpec.PrefixPermission;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.event.EventReason;

@@ -1,9 +1,9 @@
 package io.kvorum.operator.users;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.KvorumUser;
-import io.kvorum.operator.api.KvorumUserSpec.Access;
-import io.kvorum.operator.api.PrefixQuota;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.KvorumUser;
+import io.kvorum.operator.crd.KvorumUserSpec.Access;
+import io.kvorum.operator.crd.PrefixQuota;
 import io.kvorum.operator.quota.Quota;
 import io.kvorum.operator.quota.QuotaChange;
 import io.kvorum.operator.quota.QuotaState;

@@ -1,10 +1,10 @@
 package io.kvorum.operator.users;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.Condition.Status;
-import io.kvorum.operator.api.KvorumUser;
-import io.kvorum.operator.api.KvorumUserStatus;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.Condition.Status;
+import io.kvorum.operator.crd.KvorumUser;
+import io.kvorum.operator.crd.KvorumUserStatus;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.Explanation;
 import io.kvorum.operator.event.PlannedEvent;

@@ -2,11 +2,11 @@ package io.kvorum.operator.workload;
 
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.TlsSpec;
 import io.kvorum.operator.certificates.KeyPairPem;
 import io.kvorum.operator.certificates.Leaf;
+import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumClusterSpec;
+import io.kvorum.operator.crd.TlsSpec;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.desired.ServerOptions;

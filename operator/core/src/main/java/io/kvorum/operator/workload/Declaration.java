@@ -1,7 +1,7 @@
 package io.kvorum.operator.workload;
 
 import io.fabric8.kubernetes.api.model.ObjectMeta;
-import io.kvorum.operator.api.Api;
+import io.kvorum.operator.crd.Api;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;

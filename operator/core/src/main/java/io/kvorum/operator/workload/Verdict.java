@@ -1,6 +1,6 @@
 package io.kvorum.operator.workload;
 
-import io.kvorum.operator.api.InjectionSpec;
+import io.kvorum.operator.crd.InjectionSpec;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.workload.Permission.Access;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
 package io.kvorum.operator.workload;
 
-import io.kvorum.operator.api.InjectionSpec;
+import io.kvorum.operator.crd.InjectionSpec;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import java.util.List;
 import java.util.Map;

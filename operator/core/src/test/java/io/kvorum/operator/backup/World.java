@@ -1,13 +1,13 @@
 package io.kvorum.operator.backup;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
-import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumBackupScheduleSpec;
 import io.kvorum.operator.crd.KvorumBackupSpec;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.desired.BackupJob.Kind;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.model.Specs;

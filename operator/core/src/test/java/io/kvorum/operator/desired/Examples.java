@@ -3,9 +3,9 @@ package io.kvorum.operator.desired;
 import io.fabric8.kubernetes.api.model.OwnerReference;
 import io.fabric8.kubernetes.api.model.OwnerReferenceBuilder;
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.kvorum.operator.api.KvorumMember;
-import io.kvorum.operator.api.StartMode;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumMember;
+import io.kvorum.operator.crd.StartMode;
 
 /** Clusters and members that the tests of the builders begin with. */
 public final class Examples {

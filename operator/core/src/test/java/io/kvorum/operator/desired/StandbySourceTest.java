@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.Pod;
-import io.kvorum.operator.api.KvorumClusterStatusBuilder;
-import io.kvorum.operator.api.StandbyStatus.State;
-import io.kvorum.operator.api.StandbyStatusBuilder;
 import io.kvorum.operator.backup.Places;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumClusterStatusBuilder;
+import io.kvorum.operator.crd.StandbyStatus.State;
+import io.kvorum.operator.crd.StandbyStatusBuilder;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 

@@ -48,11 +48,7 @@ class FieldCoverageTest {
   }
 
   private static Class<?> specType(String kind) throws ClassNotFoundException {
-    try {
-      return Class.forName("io.kvorum.operator.crd." + kind + "Spec");
-    } catch (ClassNotFoundException unchangedSinceItWasPublished) {
-      return Class.forName("io.kvorum.operator.api." + kind + "Spec");
-    }
+    return Class.forName("io.kvorum.operator.crd." + kind + "Spec");
   }
 
   /** Returns a value with the largest numbers and the shortest strings that the schema allows. */

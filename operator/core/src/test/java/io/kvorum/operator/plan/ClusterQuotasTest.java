@@ -3,7 +3,7 @@ package io.kvorum.operator.plan;
 import static io.kvorum.operator.plan.rung.ClusterQuotas.OWNER;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.Condition;
+import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.quota.Quota;
 import io.kvorum.operator.quota.QuotaChange;
 import io.kvorum.operator.quota.QuotaState;

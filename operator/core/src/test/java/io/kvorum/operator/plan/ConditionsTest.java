@@ -2,8 +2,8 @@ package io.kvorum.operator.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.Condition.Status;
+import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.Condition.Status;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.StoreState.ActiveAlarm;
 import java.time.Duration;

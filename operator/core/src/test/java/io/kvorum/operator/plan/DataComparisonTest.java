@@ -2,8 +2,8 @@ package io.kvorum.operator.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.KvorumClusterStatus.Memory;
+import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.KvorumClusterStatus.Memory;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.HashComparison;
 import io.kvorum.operator.observe.HashComparison.MemberHash;

@@ -2,10 +2,10 @@ package io.kvorum.operator.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.KvorumClusterStatus.Memory;
-import io.kvorum.operator.api.MemoryBuilder;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.KvorumClusterStatus.Memory;
+import io.kvorum.operator.crd.MemoryBuilder;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 

@@ -2,9 +2,9 @@ package io.kvorum.operator.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.CurrentAction.Type;
-import io.kvorum.operator.api.StartMode;
+import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.CurrentAction.Type;
+import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.PodState;
 import java.time.Duration;

@@ -2,7 +2,7 @@ package io.kvorum.operator.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.CurrentAction;
+import io.kvorum.operator.crd.CurrentAction;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

@@ -2,7 +2,7 @@ package io.kvorum.operator.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.KvorumClusterStatus;
+import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.observe.Inventory;

@@ -2,10 +2,10 @@ package io.kvorum.operator.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.KvorumClusterStatus.Memory;
-import io.kvorum.operator.api.KvorumMemberStatus;
-import io.kvorum.operator.api.MemoryBuilder;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.KvorumClusterStatus.Memory;
+import io.kvorum.operator.crd.KvorumMemberStatus;
+import io.kvorum.operator.crd.MemoryBuilder;
 import io.kvorum.operator.observe.StoreState.ListedMember;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import io.kvorum.operator.plan.Guard.Blocked;

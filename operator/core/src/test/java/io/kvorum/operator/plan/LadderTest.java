@@ -2,16 +2,16 @@ package io.kvorum.operator.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.CurrentAction.Type;
-import io.kvorum.operator.api.KvorumClusterStatus;
-import io.kvorum.operator.api.KvorumMemberSpec.JoinMode;
-import io.kvorum.operator.api.KvorumMemberStatus;
-import io.kvorum.operator.api.KvorumOperationStatus;
-import io.kvorum.operator.api.MemoryBuilder;
-import io.kvorum.operator.api.StartMode;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.CurrentAction.Type;
+import io.kvorum.operator.crd.KvorumClusterStatus;
+import io.kvorum.operator.crd.KvorumMemberSpec.JoinMode;
+import io.kvorum.operator.crd.KvorumMemberStatus;
+import io.kvorum.operator.crd.KvorumOperationStatus;
+import io.kvorum.operator.crd.MemoryBuilder;
+import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.Certificate;
 import io.kvorum.operator.observe.Observation.Certificates;

@@ -2,8 +2,8 @@ package io.kvorum.operator.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.CurrentActionBuilder;
+import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.CurrentActionBuilder;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.PodState;
 import java.time.Duration;

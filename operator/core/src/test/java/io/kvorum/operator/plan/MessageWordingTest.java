@@ -2,10 +2,10 @@ package io.kvorum.operator.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.CurrentAction.Cause;
-import io.kvorum.operator.api.CurrentActionBuilder;
+import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.CurrentAction.Cause;
+import io.kvorum.operator.crd.CurrentActionBuilder;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.StoreState.ListedMember;
 import io.kvorum.operator.plan.Plan.Reason;

@@ -3,10 +3,10 @@ package io.kvorum.operator.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.kvorum.operator.api.KvorumMemberSpec;
-import io.kvorum.operator.api.StartMode;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterSpec;
+import io.kvorum.operator.crd.KvorumMemberSpec;
+import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.MemberConfig;
 import io.kvorum.operator.desired.MemberPod;

@@ -2,7 +2,7 @@ package io.kvorum.operator.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.CurrentAction.Type;
+import io.kvorum.operator.crd.CurrentAction.Type;
 import io.kvorum.operator.observe.Observation.Termination;
 import io.kvorum.operator.status.StatusWriter;
 import java.time.Duration;

@@ -2,8 +2,8 @@ package io.kvorum.operator.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.KvorumMemberSpec;
-import io.kvorum.operator.api.StartMode;
+import io.kvorum.operator.crd.KvorumMemberSpec;
+import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.desired.MemberConfig;
 import io.kvorum.operator.desired.PodConfig;
 import java.util.Map;

@@ -2,10 +2,10 @@ package io.kvorum.operator.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.KvorumMemberStatus.Phase;
-import io.kvorum.operator.api.KvorumMemberStatus.Role;
-import io.kvorum.operator.api.MemoryBuilder;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.KvorumMemberStatus.Phase;
+import io.kvorum.operator.crd.KvorumMemberStatus.Role;
+import io.kvorum.operator.crd.MemoryBuilder;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;

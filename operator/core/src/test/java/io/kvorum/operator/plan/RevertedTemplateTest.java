@@ -2,8 +2,8 @@ package io.kvorum.operator.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.CurrentAction;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.plan.procedure.RestartMember;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;

@@ -2,9 +2,9 @@ package io.kvorum.operator.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.KvorumClusterStatus;
-import io.kvorum.operator.api.KvorumClusterStatus.Version;
+import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.KvorumClusterStatus;
+import io.kvorum.operator.crd.KvorumClusterStatus.Version;
 import io.kvorum.operator.observe.RepairReport;
 import java.util.List;
 import java.util.Map;

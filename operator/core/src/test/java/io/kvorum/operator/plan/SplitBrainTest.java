@@ -2,7 +2,7 @@ package io.kvorum.operator.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.KvorumClusterStatus.Phase;
+import io.kvorum.operator.crd.KvorumClusterStatus.Phase;
 import io.kvorum.operator.observe.MemberIdentity;
 import java.util.List;
 import java.util.Set;

@@ -2,16 +2,16 @@ package io.kvorum.operator.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.KvorumOperation;
-import io.kvorum.operator.api.KvorumOperationStatus;
-import io.kvorum.operator.api.KvorumOperationStatus.Phase;
-import io.kvorum.operator.api.KvorumOperationStatusBuilder;
-import io.kvorum.operator.api.StandbyStatus;
-import io.kvorum.operator.api.StandbyStatus.State;
-import io.kvorum.operator.api.StandbyStatusBuilder;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.KvorumOperation;
+import io.kvorum.operator.crd.KvorumOperationStatus;
+import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
+import io.kvorum.operator.crd.KvorumOperationStatusBuilder;
+import io.kvorum.operator.crd.StandbyStatus;
+import io.kvorum.operator.crd.StandbyStatus.State;
+import io.kvorum.operator.crd.StandbyStatusBuilder;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.observe.StandbyReport;

@@ -2,8 +2,8 @@ package io.kvorum.operator.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.KvorumOperationStatus;
+import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.KvorumOperationStatus;
 import io.kvorum.operator.observe.Observation.Certificates;
 import io.kvorum.operator.observe.TrustProgress;
 import io.kvorum.operator.status.OperationStatuses;

@@ -3,9 +3,9 @@ package io.kvorum.operator.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.Condition.Status;
-import io.kvorum.operator.api.KvorumClusterStatus;
+import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.Condition.Status;
+import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.event.EventReason;
 import java.time.Instant;
 import java.util.List;

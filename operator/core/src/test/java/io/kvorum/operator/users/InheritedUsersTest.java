@@ -2,10 +2,10 @@ package io.kvorum.operator.users;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.KvorumClusterStatusBuilder;
-import io.kvorum.operator.api.StandbyStatus.State;
-import io.kvorum.operator.api.StandbyStatusBuilder;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumClusterStatusBuilder;
+import io.kvorum.operator.crd.StandbyStatus.State;
+import io.kvorum.operator.crd.StandbyStatusBuilder;
 import io.kvorum.operator.desired.Examples;
 import io.kvorum.operator.workload.Users;
 import java.util.Map;

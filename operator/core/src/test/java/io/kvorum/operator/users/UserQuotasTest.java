@@ -3,7 +3,7 @@ package io.kvorum.operator.users;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
-import io.kvorum.operator.api.KvorumUser;
+import io.kvorum.operator.crd.KvorumUser;
 import io.kvorum.operator.desired.Examples;
 import io.kvorum.operator.quota.Quota;
 import io.kvorum.operator.quota.QuotaChange;

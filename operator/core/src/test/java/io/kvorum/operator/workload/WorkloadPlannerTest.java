@@ -3,7 +3,7 @@ package io.kvorum.operator.workload;
 import static io.kvorum.operator.workload.VerdictTest.declared;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.InjectionSpec;
+import io.kvorum.operator.crd.InjectionSpec;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.kvorum.operator.workload.Permission.Access;
 import io.kvorum.operator.workload.WorkloadObservation.Owner;

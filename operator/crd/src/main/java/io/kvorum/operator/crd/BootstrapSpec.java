@@ -8,7 +8,6 @@ import io.fabric8.generator.annotation.Pattern;
 import io.fabric8.generator.annotation.Required;
 import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
-import io.kvorum.operator.api.Api;
 
 /** The data that a new cluster starts with. Without it, existing PVCs are adopted. */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)

@@ -11,7 +11,6 @@ import io.fabric8.kubernetes.model.annotation.Group;
 import io.fabric8.kubernetes.model.annotation.Plural;
 import io.fabric8.kubernetes.model.annotation.ShortNames;
 import io.fabric8.kubernetes.model.annotation.Version;
-import io.kvorum.operator.api.Api;
 
 /** One run of a backup and what came of it. It outlives the cluster that it was taken of. */
 @JsonClassDescription(

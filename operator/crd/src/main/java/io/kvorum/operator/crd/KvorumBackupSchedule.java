@@ -11,8 +11,6 @@ import io.fabric8.kubernetes.model.annotation.Group;
 import io.fabric8.kubernetes.model.annotation.Plural;
 import io.fabric8.kubernetes.model.annotation.ShortNames;
 import io.fabric8.kubernetes.model.annotation.Version;
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.KvorumBackupScheduleStatus;
 
 /** When backups of a cluster are taken, how long they are kept and how often they are proven. */
 @JsonClassDescription(

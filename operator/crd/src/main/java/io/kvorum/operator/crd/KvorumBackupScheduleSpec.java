@@ -9,7 +9,6 @@ import io.fabric8.generator.annotation.Pattern;
 import io.fabric8.generator.annotation.Required;
 import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
-import io.kvorum.operator.api.Api;
 import io.kvorum.operator.crd.KvorumBackupSpec.DeletionPolicy;
 import java.time.Duration;
 import java.util.Optional;

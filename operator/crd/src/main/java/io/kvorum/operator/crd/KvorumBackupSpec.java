@@ -7,7 +7,6 @@ import io.fabric8.generator.annotation.Default;
 import io.fabric8.generator.annotation.Required;
 import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
-import io.kvorum.operator.api.Api;
 
 /** One run, never changed after it was asked for. */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)

@@ -10,9 +10,6 @@ import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceDefinition
 import io.fabric8.kubernetes.api.model.apiextensions.v1.JSONSchemaProps;
 import io.fabric8.kubernetes.client.CustomResource;
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.kvorum.operator.api.KvorumMember;
-import io.kvorum.operator.api.KvorumOperation;
-import io.kvorum.operator.api.KvorumUser;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.kvorum.operator.act;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.CurrentAction;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.StoreState;

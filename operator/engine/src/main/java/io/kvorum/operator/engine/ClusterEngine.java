@@ -1,12 +1,12 @@
 package io.kvorum.operator.engine;
 
 import io.kvorum.operator.act.Executor;
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.KvorumClusterStatus;
-import io.kvorum.operator.api.KvorumMember;
-import io.kvorum.operator.api.KvorumMemberStatus;
-import io.kvorum.operator.api.KvorumOperation;
+import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumClusterStatus;
+import io.kvorum.operator.crd.KvorumMember;
+import io.kvorum.operator.crd.KvorumMemberStatus;
+import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.desired.RevisionRecord;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.observe.LongWork;

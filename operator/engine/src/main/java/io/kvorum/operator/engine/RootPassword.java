@@ -1,7 +1,7 @@
 package io.kvorum.operator.engine;
 
-import io.kvorum.operator.api.KvorumMemberStatus.Role;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumMemberStatus.Role;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.observe.Observation;

@@ -2,10 +2,10 @@ package io.kvorum.operator.runtime;
 
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.Secret;
-import io.kvorum.operator.api.TlsSpec;
 import io.kvorum.operator.certificates.Bundle;
 import io.kvorum.operator.certificates.KeyPairPem;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.TlsSpec;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Secrets;
 import java.security.cert.X509Certificate;

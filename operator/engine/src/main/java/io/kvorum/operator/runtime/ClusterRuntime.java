@@ -1,9 +1,9 @@
 package io.kvorum.operator.runtime;
 
-import io.kvorum.operator.api.KvorumMember;
-import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.backup.BackupAction;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumMember;
+import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.observe.Inventory;
 import io.kvorum.operator.observe.Observation;

@@ -2,8 +2,8 @@ package io.kvorum.operator.runtime;
 
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Secret;
-import io.kvorum.operator.api.TlsSpec;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.TlsSpec;
 import io.kvorum.operator.desired.Names;
 import java.time.Duration;
 import java.util.List;

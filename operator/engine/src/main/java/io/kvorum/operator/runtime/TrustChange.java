@@ -1,11 +1,11 @@
 package io.kvorum.operator.runtime;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.TlsSpec;
 import io.kvorum.operator.certificates.Authority;
 import io.kvorum.operator.certificates.Bundle;
 import io.kvorum.operator.certificates.KeyPairPem;
+import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.TlsSpec;
 import io.kvorum.operator.desired.MemberPod;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Names.Plane;

@@ -1,6 +1,6 @@
 package io.kvorum.operator.store;
 
-import io.kvorum.operator.api.CurrentAction;
+import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.store.StoreAdmin.StoreException;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;

@@ -2,7 +2,7 @@ package io.kvorum.operator.store;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.kvorum.operator.api.Sizes;
+import io.kvorum.operator.crd.Sizes;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.observe.RepairReport.Damage;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.kvorum.operator.store;
 
 import io.grpc.StatusRuntimeException;
-import io.kvorum.operator.api.StandbyStatus;
-import io.kvorum.operator.api.StandbyStatus.State;
-import io.kvorum.operator.api.StandbyStatusBuilder;
+import io.kvorum.operator.crd.StandbyStatus;
+import io.kvorum.operator.crd.StandbyStatus.State;
+import io.kvorum.operator.crd.StandbyStatusBuilder;
 import io.kvorum.operator.observe.StandbyReport;
 import io.kvorum.operator.observe.StandbyReport.Call;
 import io.kvorum.operator.observe.StandbyReport.Outcome;

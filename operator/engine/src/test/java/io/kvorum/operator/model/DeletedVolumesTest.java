@@ -2,9 +2,9 @@ package io.kvorum.operator.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.KvorumOperation;
-import io.kvorum.operator.api.KvorumOperationStatus.Phase;
+import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.KvorumOperation;
+import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.engine.ClusterEngine;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.plan.rung.Planner;

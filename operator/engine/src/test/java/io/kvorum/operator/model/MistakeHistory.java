@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.kvorum.operator.api.TlsSpec;
+import io.kvorum.operator.crd.TlsSpec;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.observe.Observation.Certificates;
 import io.kvorum.operator.plan.MoveState;

@@ -1,6 +1,6 @@
 package io.kvorum.operator.model;
 
-import io.kvorum.operator.api.CurrentAction;
+import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatusBuilder;

@@ -2,7 +2,7 @@ package io.kvorum.operator.model;
 
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudgetSpec;
-import io.kvorum.operator.api.KvorumMemberStatus.Role;
+import io.kvorum.operator.crd.KvorumMemberStatus.Role;
 import io.kvorum.operator.desired.Budget;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.Observation.NodeState;

@@ -1,6 +1,6 @@
 package io.kvorum.operator.model;
 
-import io.kvorum.operator.api.CurrentAction;
+import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.desired.Spread;
 import io.kvorum.operator.observe.Observation.NodeState;
 import io.kvorum.operator.observe.Placement;

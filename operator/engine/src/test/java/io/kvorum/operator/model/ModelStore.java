@@ -2,7 +2,7 @@ package io.kvorum.operator.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.CurrentAction;
+import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.observe.RepairReport;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.observe.StoreState.ActiveAlarm;

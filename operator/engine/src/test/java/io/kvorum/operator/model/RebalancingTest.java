@@ -2,8 +2,8 @@ package io.kvorum.operator.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.KvorumClusterStatus;
+import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.NodeState;

@@ -2,7 +2,7 @@ package io.kvorum.operator.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.KvorumOperation;
+import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.engine.ClusterEngine;
 import io.kvorum.operator.plan.rung.Planner;
 import io.kvorum.operator.runtime.ClusterRuntime;

@@ -2,11 +2,11 @@ package io.kvorum.operator.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.KvorumOperation;
-import io.kvorum.operator.api.KvorumOperationStatus.Phase;
+import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus;
+import io.kvorum.operator.crd.KvorumOperation;
+import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.store.ProgressReport;
 import java.time.Duration;
 import java.util.Map;

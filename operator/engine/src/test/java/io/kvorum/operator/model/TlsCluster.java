@@ -3,8 +3,8 @@ package io.kvorum.operator.model;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.TlsSpec;
+import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.TlsSpec;
 import io.kvorum.operator.desired.MemberPod;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Names.Plane;

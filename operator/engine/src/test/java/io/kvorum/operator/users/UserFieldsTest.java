@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.api.model.Secret;
-import io.kvorum.operator.api.KvorumUserSpec;
+import io.kvorum.operator.crd.KvorumUserSpec;
 import io.kvorum.operator.fields.FieldChange;
 import io.kvorum.operator.fields.FieldChanges;
 import io.kvorum.operator.model.Specs;

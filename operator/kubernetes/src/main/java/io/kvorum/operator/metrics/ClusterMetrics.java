@@ -1,10 +1,10 @@
 package io.kvorum.operator.metrics;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.KvorumClusterStatus;
-import io.kvorum.operator.api.KvorumClusterStatus.Phase;
-import io.kvorum.operator.api.StandbyStatus;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.KvorumClusterStatus;
+import io.kvorum.operator.crd.KvorumClusterStatus.Phase;
+import io.kvorum.operator.crd.StandbyStatus;
 import io.kvorum.operator.engine.ClusterEngine.Outcome;
 import io.kvorum.operator.plan.StandbyFacts;
 import io.micrometer.core.instrument.Counter;

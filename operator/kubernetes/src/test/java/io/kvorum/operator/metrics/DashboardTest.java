@@ -2,10 +2,10 @@ package io.kvorum.operator.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.KvorumClusterStatus.Memory;
-import io.kvorum.operator.api.KvorumClusterStatus.Phase;
-import io.kvorum.operator.api.KvorumClusterStatusBuilder;
+import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.KvorumClusterStatus.Memory;
+import io.kvorum.operator.crd.KvorumClusterStatus.Phase;
+import io.kvorum.operator.crd.KvorumClusterStatusBuilder;
 import io.kvorum.operator.engine.ClusterEngine.Outcome;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.GuardId;

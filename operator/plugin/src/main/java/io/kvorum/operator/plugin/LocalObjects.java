@@ -1,8 +1,8 @@
 package io.kvorum.operator.plugin;
 
-import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.runtime.local.LocalFolder;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,6 +1,6 @@
 package io.kvorum.operator.plugin;
 
-import io.kvorum.operator.api.Api;
+import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.desired.MemberPod;
 import java.time.Duration;
 import java.util.ArrayList;

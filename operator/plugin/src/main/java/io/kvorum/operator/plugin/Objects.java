@@ -1,8 +1,8 @@
 package io.kvorum.operator.plugin;
 
-import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumOperation;
 import java.util.List;
 import java.util.Optional;
 

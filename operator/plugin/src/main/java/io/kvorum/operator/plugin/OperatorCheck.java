@@ -1,7 +1,7 @@
 package io.kvorum.operator.plugin;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.kvorum.operator.api.Api;
+import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.status.StatusAuthor;

@@ -1,15 +1,15 @@
 package io.kvorum.operator.plugin;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition;
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.KvorumClusterStatus;
-import io.kvorum.operator.api.StandbyStatus;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumClusterStatus;
+import io.kvorum.operator.crd.StandbyStatus;
 import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.plan.MemberProgress;
-import io.kvorum.operator.plan.Rollback;
 import io.kvorum.operator.plan.MemberRepairs;
+import io.kvorum.operator.plan.Rollback;
 import io.kvorum.operator.plan.WriteRefusal;
 import io.kvorum.operator.status.TextTable;
 import java.util.ArrayList;

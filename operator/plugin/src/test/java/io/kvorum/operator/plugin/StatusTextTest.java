@@ -3,8 +3,8 @@ package io.kvorum.operator.plugin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.desired.Examples;
 import org.junit.jupiter.api.Test;
 

@@ -1,6 +1,6 @@
 package io.kvorum.operator.plan.guard;
 
-import io.kvorum.operator.api.CurrentAction;
+import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.plan.Guard;
 import io.kvorum.operator.plan.GuardId;
 import io.kvorum.operator.plan.MemberView;

@@ -1,11 +1,11 @@
 package io.kvorum.operator.plan.procedure;
 
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.CurrentAction.Cause;
-import io.kvorum.operator.api.CurrentAction.Type;
-import io.kvorum.operator.api.KvorumMemberSpec.JoinMode;
-import io.kvorum.operator.api.KvorumMemberStatus.Phase;
-import io.kvorum.operator.api.StartMode;
+import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.CurrentAction.Cause;
+import io.kvorum.operator.crd.CurrentAction.Type;
+import io.kvorum.operator.crd.KvorumMemberSpec.JoinMode;
+import io.kvorum.operator.crd.KvorumMemberStatus.Phase;
+import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.PodState;

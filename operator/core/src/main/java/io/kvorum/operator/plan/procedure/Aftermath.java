@@ -1,9 +1,9 @@
 package io.kvorum.operator.plan.procedure;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.KvorumOperation;
-import io.kvorum.operator.api.KvorumOperationStatus;
-import io.kvorum.operator.api.KvorumOperationStatus.Phase;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.KvorumOperation;
+import io.kvorum.operator.crd.KvorumOperationStatus;
+import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.MemberProgress;

@@ -1,7 +1,7 @@
 package io.kvorum.operator.plan.procedure;
 
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.CurrentAction.Type;
+import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.CurrentAction.Type;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.ActionParameters;

@@ -1,6 +1,6 @@
 package io.kvorum.operator.plan.procedure;
 
-import io.kvorum.operator.api.CurrentAction;
+import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.Certificates.Phase;
 import io.kvorum.operator.plan.Action;

@@ -1,12 +1,12 @@
 package io.kvorum.operator.plan.procedure;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.CurrentAction.Cause;
-import io.kvorum.operator.api.CurrentAction.Type;
-import io.kvorum.operator.api.CurrentActionBuilder;
-import io.kvorum.operator.api.KvorumMemberStatus.Phase;
-import io.kvorum.operator.api.StorageSpec.Policy;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.CurrentAction.Cause;
+import io.kvorum.operator.crd.CurrentAction.Type;
+import io.kvorum.operator.crd.CurrentActionBuilder;
+import io.kvorum.operator.crd.KvorumMemberStatus.Phase;
+import io.kvorum.operator.crd.StorageSpec.Policy;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.plan.Action;

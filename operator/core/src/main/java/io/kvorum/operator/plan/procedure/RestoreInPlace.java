@@ -1,17 +1,17 @@
 package io.kvorum.operator.plan.procedure;
 
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.CurrentAction.Type;
-import io.kvorum.operator.api.CurrentActionBuilder;
-import io.kvorum.operator.api.KvorumMemberSpec.JoinMode;
-import io.kvorum.operator.api.KvorumMemberStatus.Phase;
-import io.kvorum.operator.api.KvorumOperation;
-import io.kvorum.operator.api.KvorumOperationSpec;
-import io.kvorum.operator.api.KvorumOperationStatus;
-import io.kvorum.operator.api.StartMode;
 import io.kvorum.operator.backup.Chains;
 import io.kvorum.operator.backup.Places;
+import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.CurrentAction.Type;
+import io.kvorum.operator.crd.CurrentActionBuilder;
 import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumMemberSpec.JoinMode;
+import io.kvorum.operator.crd.KvorumMemberStatus.Phase;
+import io.kvorum.operator.crd.KvorumOperation;
+import io.kvorum.operator.crd.KvorumOperationSpec;
+import io.kvorum.operator.crd.KvorumOperationStatus;
+import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.SeedRestore;
 import io.kvorum.operator.event.EventReason;

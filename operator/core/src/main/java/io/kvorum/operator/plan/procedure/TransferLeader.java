@@ -1,8 +1,8 @@
 package io.kvorum.operator.plan.procedure;
 
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.CurrentAction.Type;
-import io.kvorum.operator.api.CurrentActionBuilder;
+import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.CurrentAction.Type;
+import io.kvorum.operator.crd.CurrentActionBuilder;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan.Reason;

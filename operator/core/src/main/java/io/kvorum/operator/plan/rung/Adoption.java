@@ -1,8 +1,8 @@
 package io.kvorum.operator.plan.rung;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.KvorumMemberStatus;
-import io.kvorum.operator.api.StartMode;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.KvorumMemberStatus;
+import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.DataReport;
 import io.kvorum.operator.observe.Observation.PodState;

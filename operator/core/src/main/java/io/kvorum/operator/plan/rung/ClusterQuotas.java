@@ -1,7 +1,7 @@
 package io.kvorum.operator.plan.rung;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.Condition.Status;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Condition.Status;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Situation;

@@ -1,7 +1,7 @@
 package io.kvorum.operator.plan.rung;
 
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.KvorumOperationStatus.Phase;
+import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;

@@ -1,7 +1,7 @@
 package io.kvorum.operator.plan.rung;
 
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.MaintenanceSpec.OnQuotaExceeded;
+import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.MaintenanceSpec.OnQuotaExceeded;
 import io.kvorum.operator.observe.StoreState.ActiveAlarm;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.Draft;

@@ -1,9 +1,9 @@
 package io.kvorum.operator.plan.rung;
 
-import io.kvorum.operator.api.CurrentAction.Cause;
-import io.kvorum.operator.api.HealingSpec;
-import io.kvorum.operator.api.KvorumMemberStatus;
-import io.kvorum.operator.api.StartMode;
+import io.kvorum.operator.crd.CurrentAction.Cause;
+import io.kvorum.operator.crd.HealingSpec;
+import io.kvorum.operator.crd.KvorumMemberStatus;
+import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.plan.Action;

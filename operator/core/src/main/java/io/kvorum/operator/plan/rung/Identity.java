@@ -1,6 +1,6 @@
 package io.kvorum.operator.plan.rung;
 
-import io.kvorum.operator.api.Api;
+import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.StoreState.ListedMember;
 import io.kvorum.operator.plan.Draft;

@@ -1,15 +1,15 @@
 package io.kvorum.operator.plan.rung;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.CurrentAction.Cause;
-import io.kvorum.operator.api.CurrentAction.Type;
-import io.kvorum.operator.api.KvorumOperation;
-import io.kvorum.operator.api.KvorumOperationSpec;
-import io.kvorum.operator.api.KvorumOperationSpec.RotateCertificates.Kind;
-import io.kvorum.operator.api.KvorumOperationStatus;
-import io.kvorum.operator.api.KvorumOperationStatus.Phase;
-import io.kvorum.operator.api.TlsSpec;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.CurrentAction.Cause;
+import io.kvorum.operator.crd.CurrentAction.Type;
+import io.kvorum.operator.crd.KvorumOperation;
+import io.kvorum.operator.crd.KvorumOperationSpec;
+import io.kvorum.operator.crd.KvorumOperationSpec.RotateCertificates.Kind;
+import io.kvorum.operator.crd.KvorumOperationStatus;
+import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
+import io.kvorum.operator.crd.TlsSpec;
 import io.kvorum.operator.observe.Observation.Certificates;
 import io.kvorum.operator.plan.ActionParameters;
 import io.kvorum.operator.plan.ActionParameters.Compaction;

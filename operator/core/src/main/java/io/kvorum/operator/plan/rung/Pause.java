@@ -1,7 +1,7 @@
 package io.kvorum.operator.plan.rung;
 
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.StartMode;
+import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.Draft;

@@ -1,9 +1,9 @@
 package io.kvorum.operator.plan.rung;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.CurrentAction.Cause;
-import io.kvorum.operator.api.KvorumOperationStatus.Phase;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.CurrentAction.Cause;
+import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.MemberView;

@@ -1,6 +1,6 @@
 package io.kvorum.operator.plan.rung;
 
-import io.kvorum.operator.api.UpdateSpec;
+import io.kvorum.operator.crd.UpdateSpec;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.plan.Draft;

@@ -1,7 +1,7 @@
 package io.kvorum.operator.plan.rung;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.KvorumClusterStatus;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Guard.Blocked;
 import io.kvorum.operator.plan.GuardId;

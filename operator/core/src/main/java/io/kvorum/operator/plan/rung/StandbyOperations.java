@@ -1,11 +1,11 @@
 package io.kvorum.operator.plan.rung;
 
-import io.kvorum.operator.api.KvorumOperation;
-import io.kvorum.operator.api.KvorumOperationSpec;
-import io.kvorum.operator.api.KvorumOperationStatus.Phase;
-import io.kvorum.operator.api.StandbySpec;
-import io.kvorum.operator.api.StandbyStatus;
-import io.kvorum.operator.api.StandbyStatus.State;
+import io.kvorum.operator.crd.KvorumOperation;
+import io.kvorum.operator.crd.KvorumOperationSpec;
+import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
+import io.kvorum.operator.crd.StandbySpec;
+import io.kvorum.operator.crd.StandbyStatus;
+import io.kvorum.operator.crd.StandbyStatus.State;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.observe.StandbyReport.Call;
 import io.kvorum.operator.observe.StandbyReport.Outcome;

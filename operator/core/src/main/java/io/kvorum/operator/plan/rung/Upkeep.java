@@ -1,11 +1,11 @@
 package io.kvorum.operator.plan.rung;
 
-import io.kvorum.operator.api.KvorumMemberStatus.Phase;
-import io.kvorum.operator.api.StartMode;
 import io.kvorum.operator.backup.BackupAction;
 import io.kvorum.operator.backup.Continuous;
 import io.kvorum.operator.backup.Retention;
 import io.kvorum.operator.crd.BackupSpec;
+import io.kvorum.operator.crd.KvorumMemberStatus.Phase;
+import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.ClaimState;
 import io.kvorum.operator.observe.StoreState.ActiveAlarm;

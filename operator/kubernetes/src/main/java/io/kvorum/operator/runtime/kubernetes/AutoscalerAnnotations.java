@@ -3,7 +3,7 @@ package io.kvorum.operator.runtime.kubernetes;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.kvorum.operator.api.Api;
+import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.plan.EvictionSafety;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.runtime.RefusedException;

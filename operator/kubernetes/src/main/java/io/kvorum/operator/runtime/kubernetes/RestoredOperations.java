@@ -1,8 +1,8 @@
 package io.kvorum.operator.runtime.kubernetes;
 
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.KvorumOperation;
-import io.kvorum.operator.api.KvorumOperationStatus;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.KvorumOperation;
+import io.kvorum.operator.crd.KvorumOperationStatus;
 import java.util.Map;
 
 /**

@@ -2,11 +2,11 @@ package io.kvorum.operator.runtime.kubernetes;
 
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.Pod;
-import io.kvorum.operator.api.CurrentAction;
-import io.kvorum.operator.api.KvorumClusterStatus;
-import io.kvorum.operator.api.KvorumMember;
-import io.kvorum.operator.api.UpdateSpec;
+import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumClusterStatus;
+import io.kvorum.operator.crd.KvorumMember;
+import io.kvorum.operator.crd.UpdateSpec;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.MemberPod;
 import io.kvorum.operator.desired.Names;

@@ -1,7 +1,7 @@
 package io.kvorum.operator.runtime.kubernetes;
 
 import io.fabric8.kubernetes.api.model.Secret;
-import io.kvorum.operator.api.KvorumUser;
+import io.kvorum.operator.crd.KvorumUser;
 import java.util.List;
 
 /** What the informers have seen of KvorumUsers, possibly a moment ago. */

@@ -2,8 +2,8 @@ package io.kvorum.operator.runtime.kubernetes;
 
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.kvorum.operator.api.KvorumUser;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumUser;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.runtime.StoreUsers;

@@ -4,7 +4,7 @@ import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.kvorum.operator.api.Api;
+import io.kvorum.operator.crd.Api;
 import java.net.HttpURLConnection;
 import java.time.Clock;
 import java.time.Duration;

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.kvorum.operator.api.Api;
+import io.kvorum.operator.crd.Api;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Collectors;

@@ -1,8 +1,8 @@
 package io.kvorum.operator.runtime.local;
 
 import io.kvorum.client.ShellWords;
-import io.kvorum.operator.api.TlsSpec;
 import io.kvorum.operator.crd.KvorumClusterSpec;
+import io.kvorum.operator.crd.TlsSpec;
 import java.nio.file.Path;
 
 /**

@@ -1,13 +1,13 @@
 package io.kvorum.operator.runtime.local;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.console.Caller;
 import io.kvorum.operator.console.ClusterEvent;
 import io.kvorum.operator.console.ClusterSource;
+import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.store.StoreAccess;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;

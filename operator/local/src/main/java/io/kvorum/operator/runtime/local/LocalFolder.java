@@ -1,7 +1,7 @@
 package io.kvorum.operator.runtime.local;
 
-import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumOperation;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;

@@ -1,13 +1,13 @@
 package io.kvorum.operator.runtime.local;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
-import io.kvorum.operator.api.Api;
-import io.kvorum.operator.api.KvorumMember;
-import io.kvorum.operator.api.KvorumMemberSpec;
-import io.kvorum.operator.api.KvorumOperation;
 import io.kvorum.operator.backup.BackupAction;
 import io.kvorum.operator.certificates.Issuer;
+import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumMember;
+import io.kvorum.operator.crd.KvorumMemberSpec;
+import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.desired.AuthAtStart;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.MemberConfig;

@@ -1,6 +1,6 @@
 package io.kvorum.operator.runtime.local;
 
-import io.kvorum.operator.api.KvorumClusterStatus;
+import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.status.TextTable;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
 import java.nio.file.Path;

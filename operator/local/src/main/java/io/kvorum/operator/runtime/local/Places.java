@@ -1,6 +1,6 @@
 package io.kvorum.operator.runtime.local;
 
-import io.kvorum.operator.api.TlsSpec;
+import io.kvorum.operator.crd.TlsSpec;
 import io.kvorum.operator.desired.MemberConfig;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.kvorum.operator.runtime.local;
 
-import io.kvorum.operator.api.StartMode;
+import io.kvorum.operator.crd.StartMode;
 import java.util.List;
 
 /**

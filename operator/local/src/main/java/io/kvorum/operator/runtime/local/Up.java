@@ -1,7 +1,7 @@
 package io.kvorum.operator.runtime.local;
 
-import io.kvorum.operator.api.KvorumClusterStatus;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.engine.ClusterEngine;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.plan.WriteRefusal;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
-import io.kvorum.operator.api.KvorumClusterStatus;
-import io.kvorum.operator.api.KvorumClusterStatus.Phase;
-import io.kvorum.operator.api.KvorumOperation;
-import io.kvorum.operator.api.KvorumOperationSpec;
-import io.kvorum.operator.api.KvorumOperationSpecBuilder;
-import io.kvorum.operator.api.KvorumOperationStatus;
+import io.kvorum.operator.crd.KvorumClusterStatus;
+import io.kvorum.operator.crd.KvorumClusterStatus.Phase;
+import io.kvorum.operator.crd.KvorumOperation;
+import io.kvorum.operator.crd.KvorumOperationSpec;
+import io.kvorum.operator.crd.KvorumOperationSpecBuilder;
+import io.kvorum.operator.crd.KvorumOperationStatus;
 import io.kvorum.operator.observe.HashComparison;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.store.GrpcStoreAdmin;

@@ -3,7 +3,7 @@ package io.kvorum.operator.runtime.local;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.operator.api.TlsSpec;
+import io.kvorum.operator.crd.TlsSpec;
 import java.nio.file.Path;
 import java.util.SortedMap;
 import java.util.TreeMap;

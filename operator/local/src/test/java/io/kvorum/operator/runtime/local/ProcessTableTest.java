@@ -3,7 +3,7 @@ package io.kvorum.operator.runtime.local;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.operator.api.StartMode;
+import io.kvorum.operator.crd.StartMode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.kvorum.operator.runtime.local;
 
-import io.kvorum.operator.api.TlsSpec;
+import io.kvorum.operator.crd.TlsSpec;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
