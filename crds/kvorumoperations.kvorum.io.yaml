@@ -74,6 +74,9 @@ spec:
               follow:
                 description: "Turns a cluster that has data into a standby of spec.standby. It fails and changes nothing unless the source has the same data."
                 properties:
+                  acceptSource:
+                    description: "Takes the keys and users of a source that cannot be proven to be the right one. Default: the annotation kvorum.io/accept-source, or false."
+                    type: "boolean"
                   promotedRevision:
                     description: "For a promoted cluster, its status.standby.promotedRevision. With another value the operation is rejected, so that an old manifest cannot undo a promotion."
                     minimum: 0
@@ -85,6 +88,9 @@ spec:
                   force:
                     default: false
                     description: "Promotes without asking the source, after a disaster. Writes that the standby has not received are lost. Default: false."
+                    type: "boolean"
+                  skipLeaseCheck:
+                    description: "Does not wait to see whether clients still renew leases at the source. Default: the annotation kvorum.io/skip-lease-check, or false."
                     type: "boolean"
                 type: "object"
               recoverQuorum:

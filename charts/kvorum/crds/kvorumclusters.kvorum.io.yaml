@@ -1683,6 +1683,14 @@ spec:
                     description: "The PriorityClass of the pods. A high priority protects members from preemption."
                     maxLength: 253
                     type: "string"
+                  runtimeClassName:
+                    description: "The RuntimeClass of the pods. Default: the node's default runtime."
+                    maxLength: 253
+                    type: "string"
+                  schedulerName:
+                    description: "The scheduler of the pods. Default: the scheduler of Kubernetes."
+                    maxLength: 253
+                    type: "string"
                   securityContext:
                     description: "The security context of the pods. Default: user, group and fsGroup 1001, or the IDs that the platform assigns, as on OpenShift."
                     properties:
@@ -2111,6 +2119,20 @@ spec:
                     - message: "Kubernetes cannot change the first IP family of a Service; add the other family as the second one"
                       rule: "!has(self.ipFamilies) || !has(oldSelf.ipFamilies) || self.ipFamilies[0] == oldSelf.ipFamilies[0]"
                 type: "object"
+              spread:
+                description: "How the members are spread over nodes and zones."
+                properties:
+                  rebalanceAfter:
+                    description: "How long a better node must be usable before a member moves there, for example 1h, or never. Default: the annotation kvorum.io/rebalance-after, or 5m."
+                    pattern: "^(never|[0-9]{1,6}[smh])$"
+                    type: "string"
+                  require:
+                    description: "Makes the spread over nodes (Node) or zones (Zone) mandatory. A pod that would break it stays Pending. Default: the spread is only preferred."
+                    enum:
+                    - "Node"
+                    - "Zone"
+                    type: "string"
+                type: "object"
               standby:
                 description: "Makes a new cluster a read-only copy of another etcd or Kvorum cluster, until a KvorumOperation promotes it. A cluster that has its own data, or that was promoted, follows only after a follow operation."
                 properties:
@@ -2205,6 +2227,10 @@ spec:
                     description: "The StorageClass of the PVCs. A change replaces the members one at a time. Default: new PVCs get the default StorageClass."
                     maxLength: 253
                     type: "string"
+                  volumeAttributesClassName:
+                    description: "The VolumeAttributesClass of the PVCs, which sets their IOPS or throughput. A change also applies to existing PVCs."
+                    maxLength: 253
+                    type: "string"
                 required:
                 - "size"
                 type: "object"
@@ -2218,6 +2244,10 @@ spec:
                     clientAuth: "Optional"
                 description: "TLS and mTLS. Default: all connections use TLS, with certificates that the operator issues and renews."
                 properties:
+                  caOverlap:
+                    description: "How long clients get to load their files at each step of a change of CA, for example 24h. Default: the annotation kvorum.io/ca-overlap, or 2m."
+                    pattern: "^[0-9]{1,6}[smh]$"
+                    type: "string"
                   client:
                     default:
                       mode: "Managed"

@@ -26,8 +26,8 @@ KvorumCluster:
   - image: {repository: b.example/kvorum, pullPolicy: Never, pullSecrets: [b], digests: {0.4.0: "sha256:bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"}}
   volume: [{storage: {size: 1Gi}}, {storage: {size: 2Gi}}]
   storage:
-  - storage: {storageClassName: a, retention: {whenDeleted: Delete, whenRemoved: Retain}, labels: {a: a}, annotations: {a: a}}
-  - storage: {storageClassName: b, retention: {whenDeleted: Retain, whenRemoved: Delete}, labels: {a: b}, annotations: {a: b}}
+  - storage: {storageClassName: a, volumeAttributesClassName: a, retention: {whenDeleted: Delete, whenRemoved: Retain}, labels: {a: a}, annotations: {a: a}}
+  - storage: {storageClassName: b, volumeAttributesClassName: b, retention: {whenDeleted: Retain, whenRemoved: Delete}, labels: {a: b}, annotations: {a: b}}
   reload:
   - {config: {log-level: debug}, quotaBytes: 536870912, autoCompaction: {mode: Revision, retention: "1000"}}
   - {config: {log-level: warn}, quotaBytes: 268435456, autoCompaction: {mode: Periodic, retention: "24"}}
@@ -46,6 +46,8 @@ KvorumCluster:
       tolerations: [{key: a, operator: Exists}]
       topologySpreadConstraints: [{maxSkew: 1, topologyKey: a, whenUnsatisfiable: ScheduleAnyway}]
       priorityClassName: a
+      schedulerName: a
+      runtimeClassName: a
       securityContext: {fsGroup: 2000}
       terminationGracePeriodSeconds: 20
       extraEnv: [{name: NOTE, value: a}]
@@ -57,9 +59,12 @@ KvorumCluster:
       tolerations: [{key: b, operator: Exists}]
       topologySpreadConstraints: [{maxSkew: 1, topologyKey: b, whenUnsatisfiable: ScheduleAnyway}]
       priorityClassName: b
+      schedulerName: b
+      runtimeClassName: b
       securityContext: {fsGroup: 3000}
       terminationGracePeriodSeconds: 30
       extraEnv: [{name: NOTE, value: b}]
+  spread: [{spread: {require: Node, rebalanceAfter: 1h}}, {spread: {require: Zone, rebalanceAfter: never}}]
   jobs:
   - jobTemplate: {labels: {a: a}, annotations: {a: a}}
   - jobTemplate: {labels: {a: b}, annotations: {a: b}}
@@ -82,6 +87,7 @@ KvorumCluster:
   tls-managed:
   - tls: {client: {mode: Managed, clientAuth: None}, peer: {mode: Managed, clientAuth: None}}
   - tls: {client: {clientAuth: Required}, peer: {clientAuth: Required}}
+  tls-overlap: [{tls: {caOverlap: 1m}}, {tls: {caOverlap: 24h}}]
   tls-names:
   - tls: {client: {mode: Managed, extraNames: [a.example]}}
   - tls: {client: {extraNames: [b.example]}}
@@ -200,8 +206,8 @@ KvorumOperation:
   - restoreInPlace: {backupRef: a, revision: 1, acknowledgeDataLoss: true}
   - restoreInPlace: {backupRef: b, revision: 2, acknowledgeDataLoss: false}
   verify: [{verifyBackup: {backupRef: a}}, {verifyBackup: {backupRef: b}}]
-  promote: [{promote: {force: true}}, {promote: {force: false}}]
-  follow: [{follow: {promotedRevision: 1}}, {follow: {promotedRevision: 2}}]
+  promote: [{promote: {force: true, skipLeaseCheck: true}}, {promote: {force: false, skipLeaseCheck: false}}]
+  follow: [{follow: {promotedRevision: 1, acceptSource: true}}, {follow: {promotedRevision: 2, acceptSource: false}}]
 
 KvorumMember:
   base: {}

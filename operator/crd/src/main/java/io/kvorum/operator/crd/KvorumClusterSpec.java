@@ -118,6 +118,7 @@ public record KvorumClusterSpec(
         @Size(max = 32)
         List<@Size(max = 256) String> jvmOptions,
     @JsonPropertyDescription("Additional settings for the members' pods.") PodTemplate podTemplate,
+    @JsonPropertyDescription("How the members are spread over nodes and zones.") SpreadSpec spread,
     @JsonPropertyDescription(
             "Labels and annotations of backup Jobs, their pods and inspection pods, for example to"
                 + " keep them out of a service mesh. They override those of podTemplate.")

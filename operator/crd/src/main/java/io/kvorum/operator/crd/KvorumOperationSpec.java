@@ -141,7 +141,10 @@ public record KvorumOperationSpec(
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record Promote(
       @JsonPropertyDescription("Promotes without asking the source, after a disaster. Writes that the standby has not received are lost.")
-          @Default("false") Boolean force) {
+          @Default("false") Boolean force,
+      @JsonPropertyDescription(
+          "Does not wait to see whether clients still renew leases at the source. Default: the annotation kvorum.io/skip-lease-check, or false.")
+          Boolean skipLeaseCheck) {
     public Promote {
       force = force != null && force;
     }
@@ -153,7 +156,10 @@ public record KvorumOperationSpec(
       @JsonPropertyDescription(
           "For a promoted cluster, its status.standby.promotedRevision. With another value the operation is rejected, so that an old manifest "
               + "cannot undo a promotion.")
-          @Min(0) Long promotedRevision) {}
+          @Min(0) Long promotedRevision,
+      @JsonPropertyDescription(
+          "Takes the keys and users of a source that cannot be proven to be the right one. Default: the annotation kvorum.io/accept-source, or false.")
+          Boolean acceptSource) {}
 
   /** Restores a backup in a place of its own and compares. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)

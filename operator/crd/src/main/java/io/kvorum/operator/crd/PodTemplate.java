@@ -30,6 +30,10 @@ public record PodTemplate(
         @Size(max = 16) List<TopologySpreadConstraint> topologySpreadConstraints,
     @JsonPropertyDescription("The PriorityClass of the pods. A high priority protects members from preemption.")
         @Size(max = 253) String priorityClassName,
+    @JsonPropertyDescription("The scheduler of the pods. Default: the scheduler of Kubernetes.")
+        @Size(max = 253) String schedulerName,
+    @JsonPropertyDescription("The RuntimeClass of the pods. Default: the node's default runtime.")
+        @Size(max = 253) String runtimeClassName,
     @JsonPropertyDescription(
         "The security context of the pods. Default: user, group and fsGroup 1001, or the IDs that the platform assigns, as on OpenShift.")
         PodSecurityContext securityContext,
@@ -38,7 +42,7 @@ public record PodTemplate(
     @JsonPropertyDescription("Additional environment variables for the members and backup Jobs, for example [{name: TZ, value: UTC}].")
         @Size(max = 64) List<EnvVar> extraEnv) {
   /** Nothing is set. */
-  public static final PodTemplate NONE = new PodTemplate(null, null, null, null, null, null, null, null, null, null);
+  public static final PodTemplate NONE = new PodTemplate(null, null, null, null, null, null, null, null, null, null, null, null);
 
   public PodTemplate {
     labels = labels == null ? Map.of() : Map.copyOf(labels);
@@ -47,6 +51,8 @@ public record PodTemplate(
     tolerations = tolerations == null ? List.of() : List.copyOf(tolerations);
     topologySpreadConstraints = topologySpreadConstraints == null ? List.of() : List.copyOf(topologySpreadConstraints);
     priorityClassName = Api.orEmpty(priorityClassName);
+    schedulerName = Api.orEmpty(schedulerName);
+    runtimeClassName = Api.orEmpty(runtimeClassName);
     extraEnv = extraEnv == null ? List.of() : List.copyOf(extraEnv);
   }
 }

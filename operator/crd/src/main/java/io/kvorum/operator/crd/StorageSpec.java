@@ -20,6 +20,8 @@ public record StorageSpec(
     @JsonPropertyDescription(
         "The StorageClass of the PVCs. A change replaces the members one at a time. Default: new PVCs get the default StorageClass.")
         @Size(max = 253) String storageClassName,
+    @JsonPropertyDescription("The VolumeAttributesClass of the PVCs, which sets their IOPS or throughput. A change also applies to existing PVCs.")
+        @Size(max = 253) String volumeAttributesClassName,
     @JsonPropertyDescription("What happens to a PVC when its member is gone.")
         Retention retention,
     @JsonPropertyDescription("Additional labels for the members' PVCs. A change also applies to existing PVCs.")
@@ -28,6 +30,7 @@ public record StorageSpec(
         @Size(max = 64) Map<String, @Size(max = 4096) String> annotations) {
 
   public StorageSpec {
+    volumeAttributesClassName = Api.orEmpty(volumeAttributesClassName);
     labels = labels == null ? Map.of() : Map.copyOf(labels);
     annotations = annotations == null ? Map.of() : Map.copyOf(annotations);
     retention = retention == null ? Retention.DEFAULTS : retention;

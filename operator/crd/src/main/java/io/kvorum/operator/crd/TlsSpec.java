@@ -17,11 +17,14 @@ public record TlsSpec(
     @JsonPropertyDescription("TLS between clients and members. It cannot be enabled or disabled after the cluster is created.")
         @Default("{\"mode\":\"Managed\"}") Plane client,
     @JsonPropertyDescription("TLS between members. It cannot be enabled or disabled after the cluster is created.")
-        @Default("{\"mode\":\"Managed\"}") Plane peer) {
+        @Default("{\"mode\":\"Managed\"}") Plane peer,
+    @JsonPropertyDescription(
+        "How long clients get to load their files at each step of a change of CA, for example 24h. Default: the annotation kvorum.io/ca-overlap, or 2m.")
+        @Pattern("^[0-9]{1,6}[smh]$") String caOverlap) {
   public static final String DEFAULT = "{\"client\":{\"mode\":\"Managed\"},\"peer\":{\"mode\":\"Managed\"}}";
 
   /** Certificates from an authority of the operator's own on both planes, certificates of clients optional. */
-  public static final TlsSpec DEFAULTS = new TlsSpec(null, null);
+  public static final TlsSpec DEFAULTS = new TlsSpec(null, null, null);
 
   public TlsSpec {
     client = client == null ? new Plane(null, null, null, null, null) : client;

@@ -212,7 +212,7 @@ public final class Plugin {
       @Option(names = "--skip-lease-check", description = "Do not wait (up to two minutes) to see whether clients still renew leases at the source. Use it only if no client can reach the source.")
           boolean skipLeaseCheck)
       throws InterruptedException {
-    return ask(cluster, "promote", operation().promote(new KvorumOperationSpec.Promote(force)), flag(KvorumOperation.SKIP_LEASE_CHECK, skipLeaseCheck));
+    return ask(cluster, "promote", operation().promote(new KvorumOperationSpec.Promote(force, null)), flag(KvorumOperation.SKIP_LEASE_CHECK, skipLeaseCheck));
   }
 
   @Command(name = "follow", description = "Turns a cluster that has data into a read-only standby of its spec.standby, for a failback.", mixinStandardHelpOptions = true)
@@ -225,7 +225,7 @@ public final class Plugin {
     try (Objects objects = objects()) {
       standby = cluster(objects, cluster).known().standby();
     }
-    return ask(cluster, "follow", operation().follow(new KvorumOperationSpec.Follow(standby == null ? null : standby.promotedRevision())), flag(KvorumOperation.ACCEPT_SOURCE, acceptSource));
+    return ask(cluster, "follow", operation().follow(new KvorumOperationSpec.Follow(standby == null ? null : standby.promotedRevision(), null)), flag(KvorumOperation.ACCEPT_SOURCE, acceptSource));
   }
 
   @Command(description = "Takes a backup of a cluster.", mixinStandardHelpOptions = true)
