@@ -3,7 +3,9 @@ package io.kvorum.server.apply;
 import io.kvorum.client.EtcdError;
 import io.kvorum.server.base.MemoryErrors;
 import io.kvorum.server.base.MemoryShares;
+import io.kvorum.server.share.HeapBudget;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /** Bounds the heap that responses take together while they are sorted, built or decoded. */
 public final class ResponseBudget {
@@ -12,9 +14,17 @@ public final class ResponseBudget {
 
   private final long totalBytes;
   private final AtomicLong reservedBytes = new AtomicLong();
+  private final LongSupplier availableBytes;
 
   public ResponseBudget(long totalBytes) {
     this.totalBytes = totalBytes;
+    this.availableBytes = () -> totalBytes;
+  }
+
+  /** Creates a budget that shrinks while the heap is in other use, except for a single response. */
+  public ResponseBudget(long totalBytes, HeapBudget heap) {
+    this.totalBytes = totalBytes;
+    this.availableBytes = heap.limit(() -> totalBytes, reservedBytes::get, 1);
   }
 
   /** Returns a budget of this JVM's heap share for responses. */
@@ -51,7 +61,7 @@ public final class ResponseBudget {
       }
       if (wanted > UNCOUNTED_BYTES) {
         long uncounted = wanted - countedBytes;
-        if (reservedBytes.addAndGet(uncounted) > totalBytes) {
+        if (reservedBytes.addAndGet(uncounted) > Math.max(wanted, availableBytes.getAsLong())) {
           reservedBytes.addAndGet(-uncounted);
           throw new ResponseTooLargeException(EtcdError.TOO_MANY_REQUESTS.status());
         }

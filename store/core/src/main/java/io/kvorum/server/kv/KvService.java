@@ -63,7 +63,7 @@ public final class KvService {
   private final DiskReaders disk;
   private final ApplyMeter meter;
   private final BooleanSupplier sharesEnforced;
-  private final ResponseBudget responses = ResponseBudget.ofProcess();
+  private final ResponseBudget responses;
 
   /**
    * @param kernel what every service needs; its proposals carry the caller
@@ -72,7 +72,8 @@ public final class KvService {
    * @param readers a small pool for linearizable reads of ranges
    * @param meter counts what is read
    */
-  public KvService(Kernel kernel, Access access, RevisionWaits waits, ExecutorService readers, DiskReaders disk, ApplyMeter meter, BooleanSupplier sharesEnforced) {
+  public KvService(Kernel kernel, Access access, RevisionWaits waits, ExecutorService readers, DiskReaders disk, ApplyMeter meter, BooleanSupplier sharesEnforced, ResponseBudget responses) {
+    this.responses = responses;
     this.disk = disk;
     this.sharesEnforced = sharesEnforced;
     this.meter = meter;

@@ -35,7 +35,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   /** What a lease takes while the list is sorted and built. */
   private static final long LISTED_LEASE_BYTES = 100;
 
-  private final ResponseBudget responses = ResponseBudget.ofProcess();
+  private final ResponseBudget responses;
   private final Kernel kernel;
   private final Access access;
   private final Lessor lessor;
@@ -55,7 +55,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
    * @param random chooses lease ids; thread-safe
    */
   public LeaseService(
-      Kernel kernel, Access access, Lessor lessor, LocalLeases local, LeaseForwarder forwarder, ScheduledExecutorService timer, RandomGenerator random) {
+      Kernel kernel, Access access, Lessor lessor, LocalLeases local, LeaseForwarder forwarder, ScheduledExecutorService timer, RandomGenerator random, ResponseBudget responses) {
+    this.responses = responses;
     this.kernel = kernel;
     this.access = access;
     this.lessor = lessor;

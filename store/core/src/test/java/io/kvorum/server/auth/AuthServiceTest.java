@@ -50,6 +50,7 @@ import io.kvorum.server.apply.ApplyMeter;
 import io.kvorum.server.apply.DirectLog;
 import io.kvorum.server.apply.ModelLeases;
 import io.kvorum.server.apply.ModelStore;
+import io.kvorum.server.apply.ResponseBudget;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.Kernel;
 import io.kvorum.server.base.Limits;
@@ -115,7 +116,7 @@ class AuthServiceTest {
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .directExecutor()
-            .addService(ServerInterceptors.intercept(new KvService(clients, access, new RevisionWaits(timer, timer, 100), timer, new DiskReaders(timer), new ApplyMeter(Duration.ofDays(1)), () -> false).bind(), interceptor))
+            .addService(ServerInterceptors.intercept(new KvService(clients, access, new RevisionWaits(timer, timer, 100), timer, new DiskReaders(timer), new ApplyMeter(Duration.ofDays(1)), () -> false, ResponseBudget.ofProcess()).bind(), interceptor))
             .addService(ServerInterceptors.intercept(new AuthService(clients, log, access, state, new PasswordQueue(new Ledger(), workers), 4), interceptor))
             .addService(ServerInterceptors.intercept(cluster, interceptor))
             .addService(ServerInterceptors.intercept(new MaintenanceGrpc.MaintenanceImplBase() {}, interceptor))

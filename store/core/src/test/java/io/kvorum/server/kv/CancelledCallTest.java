@@ -24,9 +24,10 @@ import io.kvorum.raft.MembershipChange;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.raft.Role;
 import io.kvorum.server.apply.ApplyMeter;
+import io.kvorum.server.apply.ModelStore;
+import io.kvorum.server.apply.ResponseBudget;
 import io.kvorum.server.auth.Access;
 import io.kvorum.server.auth.AuthState;
-import io.kvorum.server.apply.ModelStore;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.Kernel;
 import io.kvorum.server.base.LinearizableReads;
@@ -101,7 +102,7 @@ class CancelledCallTest {
     server =
         NettyServerBuilder.forAddress(address)
             .directExecutor()
-            .addService(new KvService(kernel, Access.of(new AuthState()), new RevisionWaits(timer, timer, 100), timer, new DiskReaders(timer), new ApplyMeter(Duration.ofDays(1)), () -> false).bind())
+            .addService(new KvService(kernel, Access.of(new AuthState()), new RevisionWaits(timer, timer, 100), timer, new DiskReaders(timer), new ApplyMeter(Duration.ofDays(1)), () -> false, ResponseBudget.ofProcess()).bind())
             .build()
             .start();
     channel = NettyChannelBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), server.getPort())).usePlaintext().build();

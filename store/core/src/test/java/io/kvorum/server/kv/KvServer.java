@@ -12,9 +12,10 @@ import io.kvorum.raft.Membership;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.raft.Role;
 import io.kvorum.server.apply.ApplyMeter;
+import io.kvorum.server.apply.DirectLog;
+import io.kvorum.server.apply.ResponseBudget;
 import io.kvorum.server.auth.Access;
 import io.kvorum.server.auth.AuthState;
-import io.kvorum.server.apply.DirectLog;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.Kernel;
 import io.kvorum.server.base.Limits;
@@ -65,7 +66,7 @@ final class KvServer implements AutoCloseable {
         };
     Kernel kernel = new Kernel(CLUSTER, MEMBER, store, () -> status, log, reads, LIMITS);
     CallRules rules = new CallRules(() -> status, streams);
-    this.service = new KvService(kernel, Access.of(new AuthState()), waits, timer, new DiskReaders(diskReaders), new ApplyMeter(Duration.ofDays(1)), () -> false).bind();
+    this.service = new KvService(kernel, Access.of(new AuthState()), waits, timer, new DiskReaders(diskReaders), new ApplyMeter(Duration.ofDays(1)), () -> false, ResponseBudget.ofProcess()).bind();
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .directExecutor()

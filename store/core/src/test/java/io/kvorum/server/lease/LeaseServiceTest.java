@@ -24,6 +24,7 @@ import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveResponse;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.internal.MachineState;
 import io.kvorum.protocol.internal.StoredAuth;
+import io.kvorum.server.apply.ResponseBudget;
 import io.kvorum.server.auth.Access;
 import io.kvorum.server.auth.AuthState;
 import io.kvorum.server.base.Completion;
@@ -95,7 +96,7 @@ class LeaseServiceTest {
 
   @BeforeEach
   void start() throws Exception {
-    LeaseService service = new LeaseService(rig.kernel, Access.of(auth), rig.lessor, local, remote, timer, new Random(3));
+    LeaseService service = new LeaseService(rig.kernel, Access.of(auth), rig.lessor, local, remote, timer, new Random(3), ResponseBudget.ofProcess());
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)).directExecutor().addService(service).build().start();
     channel = NettyChannelBuilder.forAddress(InetAddress.getLoopbackAddress().getHostAddress(), server.getPort()).usePlaintext().build();

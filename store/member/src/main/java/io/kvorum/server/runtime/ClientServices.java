@@ -101,7 +101,8 @@ final class ClientServices {
             threads.readers(),
             diskReaders,
             replica.meter(),
-            replica.ledger()::isEnforced);
+            replica.ledger()::isEnforced,
+            shared.responses);
     var watch =
         new WatchService(
             replica.watches(), Audit.recordingDenials(access::watch), access::principal);
@@ -113,7 +114,8 @@ final class ClientServices {
             shared.localLeases,
             shared.calls,
             threads.timer(),
-            new SecureRandom());
+            new SecureRandom(),
+            shared.responses);
     var leases =
         new LeasesService(
             clients,

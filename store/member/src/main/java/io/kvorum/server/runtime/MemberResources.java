@@ -5,12 +5,14 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.WorkStep;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.log.SegmentedLog;
+import io.kvorum.server.base.MemoryShares;
 import io.kvorum.server.base.ProcessLimits;
 import io.kvorum.server.base.WorkProgress;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.maintenance.RepairLog;
+import io.kvorum.server.share.HeapBudget;
 import io.kvorum.server.share.Ledger;
 import java.io.IOException;
 import java.util.Optional;
@@ -68,7 +70,7 @@ record MemberResources(
           ForceGuard.of(config.cluster(), genesis.memberId(), store.checkpoint()).isFirstUse();
       var stateCopy = WalDamage.stateCopy(directory.member(), forced);
       log = WalBudget.open(directory, logOptions, store, stateCopy);
-      Ledger ledger = new Ledger();
+      Ledger ledger = new Ledger(new HeapBudget(MemoryShares.ofProcess().combinedBytes()));
       Telemetry telemetry = Telemetry.open(config, ledger, threads.timer());
       return new MemberResources(
           directory,

@@ -67,6 +67,7 @@ record Replica(
     Members members = new Members(genesis);
     long dataBytes = MemoryShares.ofProcess().dataBytes();
     Lessor lessor = new Lessor(System::nanoTime, new LeaseOwners(ledger, () -> HeapQuota.leaseCapacity(dataBytes, store.heapBytes())));
+    ledger.heap().count(() -> HeapQuota.usedBytes(store.heapBytes(), lessor.size()));
     Alarms alarms = new Alarms();
     AuthState auth = new AuthState(tokens);
     StandbyState standby = new StandbyState();

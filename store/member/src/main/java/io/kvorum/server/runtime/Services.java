@@ -1,5 +1,6 @@
 package io.kvorum.server.runtime;
 
+import io.kvorum.server.apply.ResponseBudget;
 import io.kvorum.server.apply.StorageShares;
 import io.kvorum.server.auth.Access;
 import io.kvorum.server.auth.ClientProposals;
@@ -47,6 +48,7 @@ final class Services {
   final Promotion promotion;
   final ContentHash hash;
   final LoadControl load;
+  final ResponseBudget responses;
 
   Services(MemberContext member, Tokens tokens, PeerTransport transport, Path downloads) {
     CurrentConfig current = member.current();
@@ -55,6 +57,8 @@ final class Services {
     Threads threads = member.threads();
     long inboundBytes = MemoryShares.ofProcess().requestBytes();
     inbound = new InboundBudget(replica.ledger(), inboundBytes, System::nanoTime);
+    responses =
+        new ResponseBudget(MemoryShares.ofProcess().responseHeapBytes(), replica.ledger().heap());
     access = new Access(replica.auth(), tokens);
     long dataBytes = MemoryShares.ofProcess().dataBytes();
     HeapQuota heapQuota =

@@ -14,6 +14,14 @@ public record MemoryShares(long heapBytes) {
     return new MemoryShares(Runtime.getRuntime().maxMemory());
   }
 
+  /**
+   * Heap for the data and the load together. The rest is for the member's fixed 16 MiB, the write
+   * that is being applied, and the garbage collector.
+   */
+  public long combinedBytes() {
+    return heapBytes / 4 * 3 - (16L << 20);
+  }
+
   /** Direct memory for unread responses, above which reads are refused. */
   public long unreadBytes(long minBytes) {
     return Math.max(minBytes, heapBytes / 4);

@@ -23,9 +23,12 @@ public record ProcessLimits(long memoryBytes, long heapBytes, int processors) {
     return (int) Math.min(processors, Math.max(2, spareBytes() / 3 / CORE_BYTES));
   }
 
-  /** Direct memory for unread responses, above which large ones wait. It is at least 16 MiB. */
+  /**
+   * Direct memory for unread responses, above which large ones wait. It is at least 16 MiB. As much
+   * again is left for incoming requests and the page cache.
+   */
   public long bufferBytes() {
-    return Math.max(16L << 20, spareBytes() - cores() * CORE_BYTES);
+    return Math.max(16L << 20, (spareBytes() - cores() * CORE_BYTES) / 2);
   }
 
   private long spareBytes() {

@@ -23,6 +23,20 @@ public final class Ledger {
   private final Map<Resource, Supplier<Stream<Holding>>> reports = new ConcurrentHashMap<>();
   private volatile BooleanSupplier enforced = () -> false;
   private volatile Predicate<String> administrators = _ -> false;
+  private final HeapBudget heap;
+
+  /** Creates a ledger whose pools have only their own limits. */
+  public Ledger() {
+    this(new HeapBudget(Long.MAX_VALUE));
+  }
+
+  public Ledger(HeapBudget heap) {
+    this.heap = heap;
+  }
+
+  public HeapBudget heap() {
+    return heap;
+  }
 
   /** Sets when clients are held to their shares. Otherwise, only the capacities limit them. */
   public void enforceWhen(BooleanSupplier condition, Predicate<String> isAdministrator) {

@@ -29,7 +29,9 @@ public final class Pool {
   Pool(Ledger ledger, Resource resource, LongSupplier capacity) {
     this.ledger = ledger;
     this.resource = resource;
-    this.capacity = capacity;
+    int unitBytes = resource.heapBytes();
+    this.capacity =
+        unitBytes == 0 ? capacity : ledger.heap().limit(capacity, total::get, unitBytes);
   }
 
   /** Returns the most that one holder may have beside the others, by the first two rules. */

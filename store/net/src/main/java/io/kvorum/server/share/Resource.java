@@ -45,6 +45,17 @@ public enum Resource {
     this.advice = advice;
   }
 
+  /** The heap that one unit takes from the {@link HeapBudget}. A request is copied on its way. */
+  int heapBytes() {
+    return switch (this) {
+      case CONNECTIONS -> 16_384;
+      case STREAMS -> 4_096;
+      case REQUEST_MEMORY -> 4;
+      case WATCHERS, WATCH_BACKLOG, GATEWAY_EVENTS -> 1;
+      default -> 0;
+    };
+  }
+
   /** Returns the error for a holder, such as {@code the user "shop"}, that is at its limit. */
   public Status exceeded(String holder, long limit) {
     return Status.RESOURCE_EXHAUSTED.withDescription(

@@ -24,6 +24,11 @@ class ProcessLimitsTest {
   }
 
   @Test
+  void responsesLeaveRoomForRequestsAndThePageCache() {
+    assertThat(withDefaultHeap(384, 64).bufferBytes()).isEqualTo(32L << 20);
+  }
+
+  @Test
   void onlyATightLimitReducesTheCores() {
     assertThat(withDefaultHeap(256, 64).cores()).isEqualTo(2);
     assertThat(withDefaultHeap(4_096, 64).cores()).isEqualTo(64);
