@@ -1,5 +1,6 @@
 package io.kvorum.operator.api;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
@@ -139,6 +140,7 @@ public record KvorumOperationSpec(
 
   /** Lets a standby accept writes. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Promote(
       @JsonPropertyDescription("Promotes without asking the source, after a disaster. Writes that the standby has not received are lost.")
           @Default("false") Boolean force) {
@@ -149,6 +151,7 @@ public record KvorumOperationSpec(
 
   /** Makes a cluster with data a standby. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Follow(
       @JsonPropertyDescription(
           "For a promoted cluster, its status.standby.promotedRevision. With another value the operation is rejected, so that an old manifest "

@@ -1,5 +1,6 @@
 package io.kvorum.operator.api;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Min;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 
 /** What users may set of the members' pods. A whole pod template would make the definition too large to apply from a client. */
+@JsonIgnoreProperties(ignoreUnknown = true)
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record PodTemplate(
     @JsonPropertyDescription("Additional labels for the pods. A change needs no restart.")

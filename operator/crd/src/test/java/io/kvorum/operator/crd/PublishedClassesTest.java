@@ -42,6 +42,12 @@ class PublishedClassesTest {
         RELEASED_FIELDS
             .replace("type: LoadBalancer", "type: LoadBalancer, ipFamilies: [IPv6]")
             .replace("s3: {", "azure: {account: shop, container: safe}, s3: {kmsKeyID: k, ")
+            .replace(
+                "size: 1Gi}",
+                "size: 1Gi, volumeAttributesClassName: a}\n"
+                    + "  tls: {caOverlap: 1h}\n"
+                    + "  podTemplate: {schedulerName: a}\n"
+                    + "  spread: {require: Zone}")
             .replace("gcs: {", "gcs: {endpoint: 'https://private.example', ")
             .replace("recovery: {", "recovery: {asOf: '2026-01-02T03:04:05Z', ");
 
