@@ -17,11 +17,13 @@ import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
+import io.kvorum.operator.observe.Unsupported;
 import io.kvorum.operator.runtime.RefusedException;
 import io.kvorum.operator.runtime.kubernetes.BackupRuntime;
 import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -64,6 +66,11 @@ public final class BackupReconciler implements Reconciler<KvorumBackup>, Cleaner
   private Outcome pass(KvorumBackup backup) {
     try {
       BackupObservation seen = runtime.observe(backup);
+      Optional<String> unsupported = Unsupported.in(backup).or(() -> seen.cluster().flatMap(cluster -> Unsupported.in(cluster, "spec.backup.*")));
+      if (unsupported.isPresent()) {
+        runtime.publishOnce(new PlannedEvent(EventReason.UNKNOWN_FIELDS, "", unsupported.get()), backup);
+        return new Outcome(false, Duration.ofMinutes(5));
+      }
       BackupPlan plan = planner.plan(seen);
       // A source is named before a Job reads from it, so that the cluster's own pass leaves that member alone.
       runtime.write(backup, plan.status());

@@ -13,6 +13,7 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationStatus;
 import io.kvorum.operator.crd.KvorumOperationStatusBuilder;
+import io.kvorum.operator.observe.Unsupported;
 import io.kvorum.operator.runtime.kubernetes.RestoredOperations;
 import java.time.Clock;
 import java.time.Duration;
@@ -37,6 +38,12 @@ public final class OperationAdmission implements Reconciler<KvorumOperation> {
   @Override
   public UpdateControl<KvorumOperation> reconcile(KvorumOperation operation, Context<KvorumOperation> context) {
     KvorumOperationStatus status = operation.getStatus() == null ? KvorumOperationStatus.EMPTY : operation.getStatus();
+    if (operation.unknownValues().contains("status.phase")) {
+      return UpdateControl.noUpdate();
+    }
+    if (status.phase() == KvorumOperationStatus.Phase.PENDING && Unsupported.in(operation).isPresent()) {
+      return reject(operation, status, Unsupported.in(operation).orElseThrow());
+    }
     if (RestoredOperations.isRestored(operation)) {
       return reject(operation, status, RestoredOperations.MESSAGE);
     }

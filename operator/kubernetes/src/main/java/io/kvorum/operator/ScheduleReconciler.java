@@ -10,10 +10,15 @@ import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.kvorum.operator.backup.SchedulePlan;
 import io.kvorum.operator.backup.SchedulePlanner;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
+import io.kvorum.operator.crd.KvorumBackupScheduleStatusBuilder;
+import io.kvorum.operator.event.EventReason;
+import io.kvorum.operator.event.PlannedEvent;
+import io.kvorum.operator.observe.Unsupported;
 import io.kvorum.operator.runtime.RefusedException;
 import io.kvorum.operator.runtime.kubernetes.BackupRuntime;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /** One pass over a schedule for each event of it, of the backups of its cluster, or of time: observe, plan, act, write the status. */
 @ControllerConfiguration(name = "kvorumbackupschedule")
@@ -39,6 +44,12 @@ public final class ScheduleReconciler implements Reconciler<KvorumBackupSchedule
 
   private Duration pass(KvorumBackupSchedule schedule) {
     try {
+      Optional<String> unsupported = Unsupported.in(schedule);
+      if (unsupported.isPresent()) {
+        runtime.write(schedule, KvorumBackupScheduleStatusBuilder.builder(schedule.known()).nextScheduleTime("").message(unsupported.get()).build());
+        runtime.publishOnce(new PlannedEvent(EventReason.UNKNOWN_FIELDS, "", unsupported.get()), schedule);
+        return Duration.ofMinutes(5);
+      }
       SchedulePlan plan = planner.plan(runtime.observe(schedule));
       // A run has the name of its moment: made again after a crash it is the same one.
       plan.action().ifPresent(action -> runtime.execute(action, schedule));

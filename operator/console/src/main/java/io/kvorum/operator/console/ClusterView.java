@@ -382,7 +382,11 @@ final class ClusterView {
               .distinct()
               .collect(Collectors.joining("; "));
       return new Responses.Activity(
-          humanize(Api.word(action.type())) + member + step, why, emptyToNull(action.startedAt()));
+          (action.type() == null ? "Unknown procedure" : humanize(Api.word(action.type())))
+              + member
+              + step,
+          why,
+          emptyToNull(action.startedAt()));
     }
     return progressing
         .filter(one -> !one.reason().equals(Api.word(Plan.Reason.STABLE)))

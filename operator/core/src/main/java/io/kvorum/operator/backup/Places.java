@@ -55,7 +55,7 @@ public final class Places {
     } else if (destination.azure() != null) {
       place = join("azblob://" + destination.azure().container(), destination.azure().prefix());
     } else {
-      place = join("pvc://" + destination.pvc().claimName(), destination.pvc().path());
+      place = destination.pvc() == null ? "unknown://" : join("pvc://" + destination.pvc().claimName(), destination.pvc().path());
     }
     return place;
   }

@@ -10,6 +10,7 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.crd.KvorumClusterStatusBuilder;
+import io.kvorum.operator.crd.KvorumResource;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -81,8 +82,7 @@ public record Revision(Map<String, Object> spec, String image) {
         .forEach(secrets::add);
     KvorumClusterStatus status = cluster.known();
     String agreed = status.version() == null ? null : status.version().cluster();
-    KvorumCluster copy = new KvorumCluster();
-    copy.setMetadata(cluster.getMetadata());
+    KvorumCluster copy = KvorumResource.withStatus(cluster, status);
     copy.setSpec(KubernetesJson.mapper().convertValue(fields, KvorumClusterSpec.class));
     copy.setStatus(
         KvorumClusterStatusBuilder.builder(status)

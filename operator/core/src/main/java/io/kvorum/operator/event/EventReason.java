@@ -34,6 +34,7 @@ public enum EventReason {
   INTERRUPTED(false),
   BLOCKED(false),
   SPEC_REJECTED(true),
+  UNKNOWN_FIELDS(true),
   SPEC_ACCEPTED(false),
   NAME_TAKEN(true),
   OBJECT_REFUSED(true),

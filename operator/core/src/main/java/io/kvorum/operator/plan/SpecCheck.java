@@ -2,6 +2,7 @@ package io.kvorum.operator.plan;
 
 import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.desired.ConfigOptions;
+import io.kvorum.operator.observe.Unsupported;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -22,6 +23,7 @@ public final class SpecCheck {
 
   /** Reasons of the condition SpecAccepted. */
   public enum Reason {
+    UNKNOWN_FIELDS,
     UNSUPPORTED_VERSION_PATH,
     RESERVED_OPTION,
     INVALID_OPTION,
@@ -39,6 +41,10 @@ public final class SpecCheck {
     Optional<String> path = versionRefusal(situation);
     if (path.isPresent()) {
       return Optional.of(new Refusal(Reason.UNSUPPORTED_VERSION_PATH, path.get()));
+    }
+    Optional<String> unknown = Unsupported.in(situation.cluster());
+    if (unknown.isPresent()) {
+      return Optional.of(new Refusal(Reason.UNKNOWN_FIELDS, unknown.get()));
     }
     Optional<String> reserved = spec.config().keySet().stream().sorted().filter(name -> reserved(ConfigOptions.present(name))).findFirst();
     if (reserved.isPresent()) {

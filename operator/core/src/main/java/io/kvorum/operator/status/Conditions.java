@@ -459,7 +459,7 @@ final class Conditions {
     found.add(carried(situation.status().conditions(), type, status, reason, message, situation));
   }
 
-  private static Condition carried(List<Condition> old, String type, Status status, String reason, String message, Situation situation) {
+  static Condition carried(List<Condition> old, String type, Status status, String reason, String message, Situation situation) {
     String since = TransitionTime.of(old.stream().filter(condition -> condition.type().equals(type)).findFirst(), status, situation.at());
     return new Condition(type, status, reason, Text.bytes(message, MESSAGE), since, situation.cluster().getMetadata().getGeneration());
   }

@@ -1,6 +1,7 @@
 package io.kvorum.operator.status;
 
 import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.crd.KvorumClusterStatus;
@@ -76,6 +77,15 @@ public final class StatusWriter {
             Stream.concat(MemberProgress.condition(situation).stream(), RevisionTrials.condition(situation).stream())).toList())
         .memory(plan.memory())
         .build();
+  }
+
+  /** The status of a cluster that the operator leaves alone. Only the condition Ready changes. */
+  public static KvorumClusterStatus frozen(Observation seen, String why) {
+    KvorumClusterStatus old = seen.cluster().known();
+    Condition ready = Conditions.carried(
+        old.conditions(), "Ready", Condition.Status.UNKNOWN, "UnknownFields", "the operator changes nothing, because " + why, new Situation(seen));
+    return KvorumClusterStatusBuilder.builder(old)
+        .conditions(Stream.concat(Stream.of(ready), old.conditions().stream().filter(one -> !one.type().equals("Ready"))).toList()).build();
   }
 
   /** The members' statuses after this plan, with their conditions, by name; only those that differ from what is stored. */

@@ -14,6 +14,7 @@ import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
+import io.kvorum.operator.observe.Unsupported;
 import io.kvorum.operator.users.Credentials.Login;
 import io.kvorum.operator.users.UserStatus.Finding;
 import io.kvorum.operator.users.UserStatus.Reason;
@@ -156,6 +157,11 @@ public final class UserPlanner {
 
   /** Returns the changes to make in this reconcile. */
   public UserPlan plan() {
+    Optional<String> unsupported =
+        Unsupported.in(user).or(() -> Unsupported.in(cluster.object(), "spec.(auth|injection).*"));
+    if (unsupported.isPresent()) {
+      return withoutCredentials(Finding.no(Reason.UNKNOWN_FIELDS, unsupported.get()), List.of());
+    }
     Optional<Finding> refusal = refusal();
     if (refusal.isPresent()) {
       return withoutCredentials(refusal.get(), removeAllBut(List.of()));

@@ -30,6 +30,7 @@ public final class UserStatus {
     CLUSTER_NOT_FOUND(true),
     CLUSTER_UNAVAILABLE(false),
     AUTH_DISABLED(true),
+    UNKNOWN_FIELDS(true),
     PREFIX_NOT_ALLOWED(true),
     USERNAME_TAKEN(true),
     USER_INHERITED(true),
@@ -161,6 +162,7 @@ public final class UserStatus {
       case INVALID_SECRET_TEMPLATE -> new Explanation(cause, "correct spec.secretTemplate");
       case QUOTA_TAKEN, QUOTA_NOT_APPLIED -> Explanation.of(cause, "correct spec.quotas");
       case AUTH_DISABLED,
+          UNKNOWN_FIELDS,
           USERNAME_TAKEN,
           USER_INHERITED,
           SECRET_TAKEN,

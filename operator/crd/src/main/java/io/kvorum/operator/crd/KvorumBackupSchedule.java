@@ -5,7 +5,6 @@ import io.fabric8.crd.generator.annotation.AdditionalPrinterColumn;
 import io.fabric8.crd.generator.annotation.AdditionalPrinterColumn.Type;
 import io.fabric8.generator.annotation.ValidationRule;
 import io.fabric8.kubernetes.api.model.Namespaced;
-import io.fabric8.kubernetes.client.CustomResource;
 import io.fabric8.kubernetes.model.annotation.Categories;
 import io.fabric8.kubernetes.model.annotation.Group;
 import io.fabric8.kubernetes.model.annotation.Plural;
@@ -46,7 +45,7 @@ import io.fabric8.kubernetes.model.annotation.Version;
     priority = 1)
 @AdditionalPrinterColumn(name = "Age", jsonPath = ".metadata.creationTimestamp", type = Type.DATE)
 public final class KvorumBackupSchedule
-    extends CustomResource<KvorumBackupScheduleSpec, KvorumBackupScheduleStatus>
+    extends KvorumResource<KvorumBackupScheduleSpec, KvorumBackupScheduleStatus>
     implements Namespaced {
 
   /** The status, the empty one when nobody has looked at it yet. */

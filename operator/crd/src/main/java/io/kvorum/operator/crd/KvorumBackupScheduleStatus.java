@@ -3,8 +3,10 @@ package io.kvorum.operator.crd;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Size;
+import io.soabase.recordbuilder.core.RecordBuilder;
 
 /** How a schedule is doing. */
+@RecordBuilder
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record KvorumBackupScheduleStatus(
     @JsonPropertyDescription("The generation of the spec that was last reconciled.")

@@ -5,7 +5,6 @@ import io.fabric8.crd.generator.annotation.AdditionalPrinterColumn;
 import io.fabric8.crd.generator.annotation.AdditionalPrinterColumn.Type;
 import io.fabric8.generator.annotation.ValidationRule;
 import io.fabric8.kubernetes.api.model.Namespaced;
-import io.fabric8.kubernetes.client.CustomResource;
 import io.fabric8.kubernetes.model.annotation.Categories;
 import io.fabric8.kubernetes.model.annotation.Group;
 import io.fabric8.kubernetes.model.annotation.Plural;
@@ -70,7 +69,7 @@ import io.fabric8.kubernetes.model.annotation.Version;
     jsonPath = ".status.standby.state",
     type = Type.STRING,
     priority = 1)
-public final class KvorumCluster extends CustomResource<KvorumClusterSpec, KvorumClusterStatus>
+public final class KvorumCluster extends KvorumResource<KvorumClusterSpec, KvorumClusterStatus>
     implements Namespaced {
 
   /** Returns the status, or an empty one if the operator has not written one yet. */

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.annotation.JsonClassDescription;
 import io.fabric8.crd.generator.annotation.AdditionalPrinterColumn;
 import io.fabric8.crd.generator.annotation.AdditionalPrinterColumn.Type;
 import io.fabric8.kubernetes.api.model.Namespaced;
-import io.fabric8.kubernetes.client.CustomResource;
 import io.fabric8.kubernetes.model.annotation.Categories;
 import io.fabric8.kubernetes.model.annotation.Group;
 import io.fabric8.kubernetes.model.annotation.Plural;
@@ -24,7 +23,7 @@ import io.fabric8.kubernetes.model.annotation.Version;
 @AdditionalPrinterColumn(name = "Phase", jsonPath = ".status.phase", type = Type.STRING)
 @AdditionalPrinterColumn(name = "Step", jsonPath = ".status.step", type = Type.STRING)
 @AdditionalPrinterColumn(name = "Age", jsonPath = ".metadata.creationTimestamp", type = Type.DATE)
-public final class KvorumOperation extends CustomResource<KvorumOperationSpec, KvorumOperationStatus> implements Namespaced {
+public final class KvorumOperation extends KvorumResource<KvorumOperationSpec, KvorumOperationStatus> implements Namespaced {
   /** Annotation of a promote operation. With "true", it does not wait to see whether clients still renew leases at the source. */
   public static final String SKIP_LEASE_CHECK = Api.GROUP + "/skip-lease-check";
 

@@ -1,6 +1,8 @@
 package io.kvorum.operator.crd;
 
 import com.fasterxml.jackson.annotation.JsonClassDescription;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.annotation.JsonSerialize;
 import io.fabric8.crd.generator.annotation.AdditionalPrinterColumn;
 import io.fabric8.crdv2.generator.CRDGenerator;
 import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceColumnDefinition;
@@ -9,6 +11,7 @@ import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceDefinition
 import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceDefinitionVersion;
 import io.fabric8.kubernetes.api.model.apiextensions.v1.JSONSchemaProps;
 import io.fabric8.kubernetes.client.CustomResource;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -61,6 +64,15 @@ final class CrdGeneration {
           "deadlineSeconds",
           "ttlSecondsAfterFinished");
 
+  /** Lets the generator see the records behind the serializer of unknown fields. */
+  interface PlainParts {
+    @JsonSerialize
+    Object getSpec();
+
+    @JsonSerialize
+    Object getStatus();
+  }
+
   private CrdGeneration() {}
 
   /**
@@ -70,7 +82,9 @@ final class CrdGeneration {
    */
   static CustomResourceDefinition of(Class<? extends CustomResource<?, ?>> kind, Path folder)
       throws IOException {
+    ObjectMapper mapper = new ObjectMapper().addMixIn(KvorumResource.class, PlainParts.class);
     new CRDGenerator()
+        .withObjectMapper(mapper, new KubernetesSerialization(mapper, false))
         .customResourceClasses(kind)
         .forCRDVersions("v1")
         .inOutputDir(folder.toFile())

@@ -7,10 +7,14 @@ import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.crd.KvorumMember;
 import io.kvorum.operator.crd.KvorumMemberStatus;
 import io.kvorum.operator.crd.KvorumOperation;
+import io.kvorum.operator.crd.KvorumResource;
 import io.kvorum.operator.desired.RevisionRecord;
+import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.observe.LongWork;
 import io.kvorum.operator.observe.Observation;
+import io.kvorum.operator.observe.Unsupported;
+import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Plan;
 import io.kvorum.operator.plan.RevisionTrials;
 import io.kvorum.operator.plan.Situation;
@@ -93,7 +97,12 @@ public final class ClusterEngine {
 
   /** One pass; takes a few seconds at most, beside what the runtime itself takes. */
   public Outcome pass() {
-    Observation before = withTrial(observe());
+    Observation around = runtime.surroundings();
+    Optional<String> unsupported = Unsupported.freezing(around);
+    if (unsupported.isPresent()) {
+      return leaveAlone(around, unsupported.get());
+    }
+    Observation before = withTrial(observe(around));
     runtime.applyBase(before);
     Observation seen = before.withCertificates(runtime.certificates());
     progress.reached("base-applied");
@@ -122,7 +131,7 @@ public final class ClusterEngine {
     progress.reached("acted-" + plan.action().get().getClass().getSimpleName());
     if (plan.currentAction().isPresent()) {
       // Without this the next pass would have to issue the action again: it could not tell a crash before it from one after.
-      runtime.writeStatus(with(written, StatusWriter.outcome(written.getStatus(), failure)));
+      runtime.writeStatus(KvorumResource.withStatus(written, StatusWriter.outcome(written.getStatus(), failure)));
       progress.reached("outcome-written");
     }
     return new Outcome(plan, failure.equals(CurrentAction.RUNNING) ? "" : failure, written.getStatus(), waiting);
@@ -142,10 +151,19 @@ public final class ClusterEngine {
     return cluster.known();
   }
 
-  private Observation observe() {
-    Observation around = runtime.surroundings();
+  private Outcome leaveAlone(Observation seen, String why) {
+    KvorumClusterStatus status = StatusWriter.frozen(seen, why);
+    runtime.writeStatus(KvorumResource.withStatus(seen.cluster(), status));
+    if (told.add(why)) {
+      runtime.publishOnce(new PlannedEvent(EventReason.UNKNOWN_FIELDS, "", why));
+    }
+    return new Outcome(new Draft(new Situation(seen)).finish("Unsupported"), "", status);
+  }
+
+  private Observation observe(Observation around) {
+    var operations = around.operations().stream().filter(operation -> Unsupported.in(operation).isEmpty()).toList();
     Observation seen = new Observation(
-        around.at(), around.cluster(), around.members(), around.pods(), around.claims(), around.nodes(), around.operations(), around.data(), around.backups(),
+        around.at(), around.cluster(), around.members(), around.pods(), around.claims(), around.nodes(), operations, around.data(), around.backups(),
         runtime.recognise(store.observe(runtime.endpoints())), around.facts(), around.inventory()).withPlacement(around.placement());
     Map<String, LongWork.Advance> advances = tracker.update(new Situation(seen), runtime::metricsUrls);
     return seen.withWork(new LongWork(advances, runtime.inspectionProblems(), tracker.unrepaired()));
@@ -166,11 +184,7 @@ public final class ClusterEngine {
     for (KvorumMember member : seen.members()) {
       KvorumMemberStatus status = statuses.get(member.getMetadata().getName());
       if (status != null) {
-        KvorumMember changed = new KvorumMember();
-        changed.setMetadata(member.getMetadata());
-        changed.setSpec(member.getSpec());
-        changed.setStatus(status);
-        runtime.writeMember(changed);
+        runtime.writeMember(KvorumResource.withStatus(member, status));
         progress.reached("member-written");
       }
     }
@@ -178,7 +192,7 @@ public final class ClusterEngine {
     writeOperations(seen, plan, true);
     List<Refusal> refusals = runtime.refusals();
     KvorumClusterStatus status = RefusalConditions.with(refusals, reporter.apply(seen, plan), status(seen.cluster()), seen.at());
-    KvorumCluster written = runtime.writeStatus(with(seen.cluster(), status));
+    KvorumCluster written = runtime.writeStatus(KvorumResource.withStatus(seen.cluster(), status));
     progress.reached("status-written");
     writeOperations(seen, plan, false);
     plan.events().stream().filter(event -> !announced.contains(event)).forEach(runtime::publish);
@@ -192,21 +206,9 @@ public final class ClusterEngine {
     for (KvorumOperation operation : seen.operations()) {
       var status = statuses.get(operation.getMetadata().getName());
       if (status != null && status.phase().isFinal() == ended) {
-        KvorumOperation changed = new KvorumOperation();
-        changed.setMetadata(operation.getMetadata());
-        changed.setSpec(operation.getSpec());
-        changed.setStatus(status);
-        runtime.writeOperation(changed);
+        runtime.writeOperation(KvorumResource.withStatus(operation, status));
         progress.reached("operation-written");
       }
     }
-  }
-
-  private static KvorumCluster with(KvorumCluster cluster, KvorumClusterStatus status) {
-    KvorumCluster changed = new KvorumCluster();
-    changed.setMetadata(cluster.getMetadata());
-    changed.setSpec(cluster.getSpec());
-    changed.setStatus(status);
-    return changed;
   }
 }

@@ -258,7 +258,7 @@ final class TrustChange {
     if (!clientPlane) {
       return Optional.empty();
     }
-    if (annotation().isPresent() && configuredOverlap().isEmpty()) {
+    if (overlapText().isPresent() && configuredOverlap().isEmpty()) {
       return Optional.of(
           "a duration such as 90s, 10m or 24h in the annotation " + Names.CA_OVERLAP);
     }
@@ -268,13 +268,14 @@ final class TrustChange {
         : Optional.empty();
   }
 
-  private Optional<String> annotation() {
-    return Optional.ofNullable(cluster.getMetadata().getAnnotations())
-        .map(all -> all.get(Names.CA_OVERLAP));
+  private Optional<String> overlapText() {
+    var annotations = Optional.ofNullable(cluster.getMetadata().getAnnotations());
+    return Optional.ofNullable(cluster.getSpec().tls().caOverlap())
+        .or(() -> annotations.map(all -> all.get(Names.CA_OVERLAP)));
   }
 
   private Optional<Duration> configuredOverlap() {
-    return annotation().filter(text -> text.matches("[0-9]{1,6}[smh]")).map(Api::duration);
+    return overlapText().filter(text -> text.matches("[0-9]{1,6}[smh]")).map(Api::duration);
   }
 
   /**
@@ -289,8 +290,7 @@ final class TrustChange {
   private String retained(Bundle offered, Bundle wanted) {
     if (!offered.containsAll(wanted)) {
       return "a former CA stays trusted until it expires, because clients may have certificates"
-          + " from it; to drop it earlier, set the annotation "
-          + Names.CA_OVERLAP;
+          + " from it; to drop it earlier, set spec.tls.caOverlap";
     }
     return source.authority().isPresent() && tls.mode() != TlsSpec.Mode.MANAGED
         ? "the operator's CA stays trusted, because it issues the client certificates of agents and"

@@ -138,7 +138,7 @@ final class BackupCommands {
     if (cluster.getMetadata().getNamespace() != null) {
       metadata.put("namespace", cluster.getMetadata().getNamespace());
     }
-    ObjectNode spec = KubernetesJson.mapper().valueToTree(cluster.getSpec());
+    ObjectNode spec = KubernetesJson.mapper().valueToTree(cluster).withObjectProperty("spec");
     spec.remove(List.of("bootstrap", "standby", "paused", "hibernated"));
     own(cluster.getSpec().backup(), spec, name);
     ObjectNode recovery = spec.putObject("bootstrap").putObject("recovery").put("backupRef", backup);

@@ -103,7 +103,10 @@ final class StandbyOperations implements Rung {
               new Action.PromoteStandby(
                   request(operation),
                   force,
-                  annotated(operation, KvorumOperation.SKIP_LEASE_CHECK)),
+                  isSet(
+                      operation.getSpec().promote().skipLeaseCheck(),
+                      operation,
+                      KvorumOperation.SKIP_LEASE_CHECK)),
               doing,
               draft);
         }
@@ -151,7 +154,11 @@ final class StandbyOperations implements Rung {
             situation,
             operation,
             new Action.FollowSource(
-                request(operation), annotated(operation, KvorumOperation.ACCEPT_SOURCE)),
+                request(operation),
+                isSet(
+                    operation.getSpec().follow().acceptSource(),
+                    operation,
+                    KvorumOperation.ACCEPT_SOURCE)),
             "comparing the data with the source",
             draft);
       } else {
@@ -184,8 +191,10 @@ final class StandbyOperations implements Rung {
         .filter(one -> one.request().equals(request(operation)));
   }
 
-  private static boolean annotated(KvorumOperation operation, String annotation) {
-    return "true".equals(operation.getMetadata().getAnnotations().get(annotation));
+  private static boolean isSet(Boolean field, KvorumOperation operation, String annotation) {
+    return field != null
+        ? field
+        : "true".equals(operation.getMetadata().getAnnotations().get(annotation));
   }
 
   private static boolean overdue(Situation situation, KvorumOperation operation, Draft draft) {

@@ -23,6 +23,7 @@ import io.kvorum.operator.crd.KvorumBackupScheduleStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
+import io.kvorum.operator.crd.KvorumResource;
 import io.kvorum.operator.desired.BackupJob;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.Names;
@@ -196,11 +197,7 @@ public final class BackupRuntime {
   /** Writes the status when it differs from what was read; a concurrent change makes it fail and ends the pass. */
   public void write(KvorumBackup backup, KvorumBackupStatus status) {
     if (Writes.changes(status, backup.getStatus())) {
-      KvorumBackup changed = new KvorumBackup();
-      changed.setMetadata(backup.getMetadata());
-      changed.setSpec(backup.getSpec());
-      changed.setStatus(status);
-      client.resource(changed).updateStatus();
+      client.resource(KvorumResource.withStatus(backup, status)).updateStatus();
     }
   }
 
@@ -221,11 +218,7 @@ public final class BackupRuntime {
   /** Writes the status when it differs from what was read; a concurrent change makes it fail and ends the pass. */
   public void write(KvorumBackupSchedule schedule, KvorumBackupScheduleStatus status) {
     if (Writes.changes(status, schedule.getStatus())) {
-      KvorumBackupSchedule changed = new KvorumBackupSchedule();
-      changed.setMetadata(schedule.getMetadata());
-      changed.setSpec(schedule.getSpec());
-      changed.setStatus(status);
-      client.resource(changed).updateStatus();
+      client.resource(KvorumResource.withStatus(schedule, status)).updateStatus();
     }
   }
 

@@ -145,6 +145,7 @@ public final class CrdInstaller {
 
   private static void fields(String path, JSONSchemaProps schema, Set<String> found) {
     found.add(path);
+    schema.getEnum().forEach(value -> found.add(path + "=" + value));
     if (schema.getProperties() != null) {
       schema.getProperties().forEach((name, field) -> fields(path + "." + name, field, found));
     }

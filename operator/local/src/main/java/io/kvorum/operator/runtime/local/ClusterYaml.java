@@ -1,5 +1,6 @@
 package io.kvorum.operator.runtime.local;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
@@ -7,6 +8,8 @@ import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.client.Redaction;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumClusterSpec;
+import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.runtime.local.ClusterFile.RefusedException;
 import java.io.StringReader;
 import java.util.ArrayList;
@@ -42,6 +45,10 @@ final class ClusterYaml {
   private final String file;
   private final String text;
   private final MappingNode root;
+
+  /** No API server checks the user's file, so an unknown field in it counts as a typo. */
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  record Strict(KvorumClusterSpec spec, KvorumClusterStatus status) {}
 
   private ClusterYaml(String file, String text, MappingNode root) {
     this.file = file;
@@ -128,7 +135,9 @@ final class ClusterYaml {
                 - root.getStartMark().getColumn(),
             text.offsetByCodePoints(0, root.getEndMark().getIndex()));
     try {
-      return Serialization.unmarshal(document.replaceFirst("^--- ", ""), KvorumCluster.class);
+      String yaml = document.replaceFirst("^--- ", "");
+      Serialization.unmarshal(yaml, Strict.class);
+      return Serialization.unmarshal(yaml, KvorumCluster.class);
     } catch (RuntimeException wrong) {
       if (wrong.getCause() instanceof JsonMappingException mapping) {
         throw explain(mapping);

@@ -10,6 +10,7 @@ import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.crd.KvorumMember;
 import io.kvorum.operator.crd.KvorumMemberSpec;
 import io.kvorum.operator.crd.KvorumOperation;
+import io.kvorum.operator.crd.KvorumResource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -105,10 +106,10 @@ final class LocalState {
 
   /** Takes over a specification that was found acceptable; the generation counts its changes. */
   void accept(KvorumClusterSpec spec) throws IOException {
-    if (!spec.equals(cluster.getSpec())) {
+    if (!spec.equals(cluster.getSpec()) || !cluster.unknownFields().isEmpty() || cluster.unknownValues().stream().anyMatch(path -> path.startsWith("spec"))) {
       KvorumCluster next = copy();
       next.getMetadata().setGeneration(cluster.getMetadata().getGeneration() + 1);
-      next.setSpec(spec);
+      next.replaceSpec(spec);
       clusters.put(next);
       cluster = next;
     }
@@ -124,10 +125,8 @@ final class LocalState {
   }
 
   private KvorumCluster copy() {
-    KvorumCluster next = new KvorumCluster();
+    KvorumCluster next = KvorumResource.withStatus(cluster, cluster.getStatus());
     next.setMetadata(new ObjectMetaBuilder(cluster.getMetadata()).build());
-    next.setSpec(cluster.getSpec());
-    next.setStatus(cluster.getStatus());
     return next;
   }
 
