@@ -1,0 +1,52 @@
+package io.kvorum.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import java.time.Clock;
+import java.time.Instant;
+import java.time.ZoneId;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class PointInTimeTest {
+  private static final Clock BERLIN =
+      Clock.fixed(Instant.parse("2026-12-31T12:00:00Z"), ZoneId.of("Europe/Berlin"));
+
+  @ParameterizedTest
+  @CsvSource({
+    "20m, 2026-12-31T11:40:00Z",
+    "1h30m ago, 2026-12-31T10:30:00Z",
+    "2d, 2026-12-29T12:00:00Z",
+    "1d1.5s, 2026-12-30T11:59:58.500Z",
+    "2026-12-31 11:07, 2026-12-31T10:07:00Z",
+    "2026-07-01T11:07:09, 2026-07-01T09:07:09Z",
+    "2026-12-31 11:07Z, 2026-12-31T11:07:00Z",
+    "2026-12-31t11:07:00.25z, 2026-12-31T11:07:00.250Z",
+    "2026-10-25T02:30:00-05:00, 2026-10-25T07:30:00Z"
+  })
+  void readsEachFormAndWhatItPrints(String text, Instant expected) {
+    assertThat(PointInTime.parse("--time", text, BERLIN)).isEqualTo(expected);
+    String printed = PointInTime.format(expected, ZoneId.of("Asia/Kolkata"));
+    assertThat(PointInTime.parse("--time", printed, BERLIN)).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'', must be",
+    "20, must be",
+    "-20m, must be",
+    "20xm, must be",
+    "11:07, must be",
+    "2026-12-31, must be",
+    "2026-02-30 11:07, must be",
+    "2026-10-25 02:30, occurs twice",
+    "2026-03-29 02:30, does not exist"
+  })
+  void refusesWhatIsNotExactlyOneInstant(String text, String problem) {
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> PointInTime.parse("--time", text, BERLIN))
+        .withMessageStartingWith("--time ")
+        .withMessageContaining(problem);
+  }
+}
