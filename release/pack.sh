@@ -86,7 +86,8 @@ plugin() { # architecture runtime
 	mkdir -p "$to/bin"
 	cp "$tree/operator/target/kvorum-operator/bin/kvorum-operator" "$to/bin/kubectl-kvorum"
 	cp -al "$staged/operator/opt/kvorum/lib" "$to/lib"
-	rm -f "$to"/lib/{kvorum-operator.aot,jvm.options}
+	cp -alL "$staged/store/opt/kvorum" "$to/lib/store" # for get, put and undo
+	rm -f "$to"/lib/{kvorum-operator.aot,jvm.options,store/lib/kvorum.aot}
 	cp -alL "$2" "$to/lib/runtime" # krew refuses an archive with symbolic links
 	licences "$to"
 	archive "$out/kubectl-kvorum-$version-linux-$1.tar.gz" "$to"

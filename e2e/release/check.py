@@ -374,6 +374,8 @@ def plugin(place: Place) -> str:
     command = ["kubectl", "kvorum"] if shutil.which("kubectl", path=environment["PATH"]) else ["kubectl-kvorum"]
     expect(call("env", *command, "--help", env=environment), "Usage: kubectl kvorum", "its help")
     expect(call("env", *command, "--version", env=environment), f"kubectl kvorum {place.version}", "its version")
+    environment["JAVA_HOME"] = str(folder / "lib/runtime")
+    expect(call(folder / "lib/store/bin/kvorum", "get", "--help", env=environment), "--prefix", "the client that it runs")
     return " ".join(command)
 
 

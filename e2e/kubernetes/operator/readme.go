@@ -73,6 +73,7 @@ func readme(w *world) error {
 			_, err := d.client("put", "--endpoints", "https://demo-client:2379", "put", "shop/web/greeting", "hello")
 			return err
 		},
+		d.servesThePlugin,
 		func() error { return w.applyAsUser(webDeployment(said.podTemplate)) },
 		func() error { return w.tool("kubectl", "rollout", "status", "deployment/web", "--timeout=4m") },
 		w.servedBySidecars,

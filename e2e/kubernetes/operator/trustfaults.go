@@ -47,7 +47,7 @@ func mtlsWithASecret(w *world) error {
 		t.becomes(`{"auth": {"enabled": false}}`),
 		t.use(secretSource), t.clientsSee("given"),
 		t.becomes(`{"auth": {"enabled": true}, "tls": {"peer": `+managedSource+`}}`),
-		t.changeRootPassword, t.backUp,
+		t.changeRootPassword, t.backUp, d.servesThePlugin,
 		// The member demands client certificates until it restarts.
 		func() error {
 			return t.patch(`{"update": {"strategy": "Manual"}, "tls": {"client": {"clientAuth": "Optional"}}}`)

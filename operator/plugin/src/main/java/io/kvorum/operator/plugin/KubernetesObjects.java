@@ -126,6 +126,11 @@ final class KubernetesObjects implements Objects {
   }
 
   @Override
+  public KubernetesClient client() {
+    return client;
+  }
+
+  @Override
   public void close() {
     client.close();
   }

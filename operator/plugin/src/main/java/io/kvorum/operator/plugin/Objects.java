@@ -1,5 +1,6 @@
 package io.kvorum.operator.plugin;
 
+import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
@@ -38,6 +39,11 @@ interface Objects extends AutoCloseable {
 
   /** The API server, for logs and reports; a {@link PluginException} where there is none. */
   KubernetesApi api();
+
+  /** The client for Secrets and port forwards. */
+  default KubernetesClient client() {
+    throw new PluginException("this command is for Kubernetes; run kvorum or etcdctl with the flags that kvorum up has printed");
+  }
 
   @Override
   void close();

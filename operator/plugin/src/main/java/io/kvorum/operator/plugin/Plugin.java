@@ -20,6 +20,7 @@ import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -77,11 +78,12 @@ public final class Plugin {
     StandardErrorLog.install();
     // System.out would hide that the reader of a pipe has gone, and logs --follow would never end.
     PrintWriter out = new PrintWriter(new FileOutputStream(FileDescriptor.out), true, System.out.charset());
-    System.exit(commandLine(new Plugin()).setOut(out).execute(arguments));
+    System.exit(commandLine(new Plugin()).setExpandAtFiles(!ClientCommand.isIn(arguments)).setOut(out).execute(arguments));
   }
 
   static CommandLine commandLine(Plugin plugin) {
     CommandLine root = new CommandLine(plugin);
+    ClientCommand.addTo(root);
     root.getCommandSpec().version("kubectl kvorum " + OperatorVersion.read());
     root.getSubcommands().values().forEach(command -> command.getCommandSpec().version(root.getCommandSpec().version()));
     return root
@@ -354,11 +356,19 @@ public final class Plugin {
     objects.doubt(cluster).ifPresent(spec.commandLine().getErr()::println);
   }
 
-  private static KvorumCluster cluster(Objects objects, String name) {
+  static KvorumCluster cluster(Objects objects, String name) {
     return objects.cluster(name).orElseThrow(() -> new PluginException("there is no cluster " + name));
   }
 
-  private Objects objects() {
+  /** Returns the first words of a command that reaches the same namespace. */
+  List<String> prefix(String inNamespace) {
+    List<String> words = new ArrayList<>(List.of("kubectl", "kvorum", "-n", inNamespace));
+    Optional.ofNullable(context).ifPresent(name -> words.add("--context=" + name));
+    Optional.ofNullable(kubeconfig).ifPresent(file -> words.add("--kubeconfig=" + file));
+    return words;
+  }
+
+  Objects objects() {
     if (given != null) {
       return given.get();
     }
