@@ -6,7 +6,7 @@ package io.kvorum.raft;
  * @param term term of the leader that created it, from 1
  * @param index position in the log, from 1, without gaps
  * @param type what {@code data} is
- * @param timeMillis the creating leader's wall clock, milliseconds since the epoch; for restore by time, never used by apply
+ * @param timeMillis the creating leader's wall clock, milliseconds since the epoch; the replicated state never depends on it
  * @param data the encoded request, empty for a leader's first entry
  */
 public record Entry(long term, long index, EntryType type, long timeMillis, byte[] data) {

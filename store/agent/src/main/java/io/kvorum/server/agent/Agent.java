@@ -19,6 +19,7 @@ import io.kvorum.protocol.v1.LeasesGrpc;
 import io.kvorum.protocol.v1.LoadGrpc;
 import io.kvorum.protocol.v1.QuotasGrpc;
 import io.kvorum.protocol.v1.StandbyGrpc;
+import io.kvorum.protocol.v1.TimesGrpc;
 import io.kvorum.protocol.v1.UsageGrpc;
 import io.kvorum.protocol.v3electionpb.ElectionGrpc;
 import io.kvorum.protocol.v3lockpb.LockGrpc;
@@ -198,6 +199,7 @@ final class Agent implements AutoCloseable {
         forwarding.service(HealthGrpc.getServiceDescriptor()),
         forwarding.service(AdminGrpc.getServiceDescriptor()),
         forwarding.service(BackupGrpc.getServiceDescriptor()),
+        forwarding.service(TimesGrpc.getServiceDescriptor()),
         forwarding.service(UsageGrpc.getServiceDescriptor()),
         forwarding.service(QuotasGrpc.getServiceDescriptor()),
         forwarding.service(LoadGrpc.getServiceDescriptor()),

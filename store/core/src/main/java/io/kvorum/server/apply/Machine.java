@@ -90,6 +90,7 @@ public final class Machine implements StateMachine {
   private final Dispatch dispatch;
   private final StandbyApplier standby;
   private final ApplyMeter meter;
+  private final RevisionTimes times = new RevisionTimes();
   private List<Outcome> outcomes = new ArrayList<>();
   private long outcomeBytes;
   private long appliedIndex;
@@ -149,6 +150,7 @@ public final class Machine implements StateMachine {
     quotas.restore(state);
     parts.leases().rebuildAttachments(parts.store());
     writes.reset();
+    times.moveTo(writes.revision());
     standby.announce();
     appliedIndex = checkpoint.index();
   }
@@ -171,9 +173,15 @@ public final class Machine implements StateMachine {
     LogRequest request = parse(entry);
     WaitingCalls.Waiting call = calls.find(request.getHeader().getId());
     RequestKind kind = RequestKind.of(request);
+    boolean wasStandby = parts.standby().get().getActive();
     long began = System.nanoTime();
     Result result = dispatch.apply(entry.index(), kind, request, call != null);
     meter.applied(kind, request, result, System.nanoTime() - began);
+    if (wasStandby) {
+      // A standby copies revisions long after they were written, and a seed replaces them.
+      times.reset(writes.revision());
+    }
+    times.applied(writes.revision(), parts.standby().get().getActive() ? 0 : entry.timeMillis());
     if (call != null) {
       outcomes.add(new Outcome(call, result));
       outcomeBytes += result instanceof Result.Answer answer ? answer.heapBytes() : 0;
@@ -278,6 +286,10 @@ public final class Machine implements StateMachine {
     return save(parts.all());
   }
 
+  public RevisionTimes times() {
+    return times;
+  }
+
   public Quotas quotas() {
     return quotas;
   }
@@ -307,7 +319,11 @@ public final class Machine implements StateMachine {
     } finally {
       meter.installing(false);
     }
+    var standbyBefore = parts.standby().get();
     restore();
+    if (!standbyBefore.equals(parts.standby().get())) {
+      times.reset(writes.revision());
+    }
     if (appliedIndex != meta.index()) {
       throw new IllegalStateException("the installed snapshot ends at index " + appliedIndex + " instead of " + meta.index());
     }

@@ -53,7 +53,8 @@ public final class AccessInterceptor implements ServerInterceptor {
   private static final String COMPACT = "etcdserverpb.KV/Compact";
 
   private static final Set<String> FOR_USERS =
-      Set.of("etcdserverpb.Cluster/MemberList", "etcdserverpb.Maintenance/Status", "etcdserverpb.Maintenance/Alarm", "kvorum.v1.Usage/Tree", "kvorum.v1.Quotas/List");
+      Set.of("etcdserverpb.Cluster/MemberList", "etcdserverpb.Maintenance/Status", "etcdserverpb.Maintenance/Alarm", "kvorum.v1.Usage/Tree", "kvorum.v1.Quotas/List",
+          "kvorum.v1.Times/RevisionAt", "kvorum.v1.Times/TimesOf");
 
   private static final String LOG_IN = "etcdserverpb.Auth/Authenticate";
 

@@ -1,6 +1,7 @@
 package io.kvorum.server.runtime;
 
 import io.grpc.ServerServiceDefinition;
+import io.kvorum.protocol.v1.TimesGrpc;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.raft.node.RaftNode;
 import io.kvorum.server.admin.AdminService;
@@ -23,6 +24,7 @@ import io.kvorum.server.config.CurrentConfig;
 import io.kvorum.server.front.LocalPort;
 import io.kvorum.server.kv.DiskReaders;
 import io.kvorum.server.kv.KvService;
+import io.kvorum.server.kv.TimesService;
 import io.kvorum.server.lease.LeaseService;
 import io.kvorum.server.lease.LeasesService;
 import io.kvorum.server.maintenance.MaintenanceService;
@@ -40,6 +42,7 @@ import io.kvorum.server.usage.UsageService;
 import io.kvorum.server.watch.WatchService;
 import java.lang.management.ManagementFactory;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -150,6 +153,7 @@ final class ClientServices {
         maintenance(member, shared, own, health).bindService(),
         new UsageService(kernel, access, threads.usage()).bindService(),
         quotas.bindService(),
+        TimesGrpc.bindService(new TimesService(kernel, replica.machine().times(), Instant::now)),
         admin(member, shared, own).bindService(),
         new StandbyService(shared.standby, lease, threads.programs()).bindService(),
         shared.load.service().bindService(),

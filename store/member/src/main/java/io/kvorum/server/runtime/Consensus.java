@@ -32,6 +32,7 @@ final class Consensus {
   final CompletableFuture<Throwable> failure = new CompletableFuture<>();
 
   final Replica replica;
+  final Runnable saveTimes;
   final PeerIdentity identity;
   final LostDataGuard lostData;
   final MemberSpace space;
@@ -72,6 +73,10 @@ final class Consensus {
     Members members = replica.members();
     StoreIdentity stored = opened.storeRepairs().identity;
     members.recallHistory(stored.history());
+    var path = directory.member().resolve("times");
+    long history = members.historyOfFiles().id();
+    var times = new RevisionTimesFile(path, replica.machine().times(), history, store.revision());
+    saveTimes = () -> times.save(members.historyOfFiles().id(), directory.guard());
     members.listen(view -> directory.noteFeatureLevel(view.featureLevel()));
     PeerUrlsFile peerUrls = new PeerUrlsFile(directory.member());
     members.listen(

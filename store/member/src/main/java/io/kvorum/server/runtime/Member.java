@@ -222,6 +222,7 @@ final class Member implements AutoCloseable {
                 LOCK_CHECK_MILLIS,
                 LOCK_CHECK_MILLIS,
                 TimeUnit.MILLISECONDS);
+    var _ = threads.scrubber().scheduleWithFixedDelay(consensus.saveTimes, 0, 1, TimeUnit.SECONDS);
     scrubber.start(threads.scrubber());
     opened.storeRepairs().setAside.start(opened.store(), threads.scrubber());
     etcdPeers.watch(threads.timer(), consensus.failure::complete);
@@ -276,6 +277,7 @@ final class Member implements AutoCloseable {
     clientServices.backups.close();
     consensus.replica.watches().close();
     consensus.node.close();
+    consensus.saveTimes.run();
     consensus.transport.close();
     consensus.received.close();
     peerPorts.close();

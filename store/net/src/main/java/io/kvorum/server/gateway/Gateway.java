@@ -23,6 +23,7 @@ import io.kvorum.protocol.etcdserverpb.WatchGrpc;
 import io.kvorum.protocol.v1.LeasesGrpc;
 import io.kvorum.protocol.v1.LoadGrpc;
 import io.kvorum.protocol.v1.QuotasGrpc;
+import io.kvorum.protocol.v1.TimesGrpc;
 import io.kvorum.protocol.v1.UsageGrpc;
 import io.kvorum.protocol.v3electionpb.ElectionGrpc;
 import io.kvorum.protocol.v3lockpb.LockGrpc;
@@ -83,6 +84,7 @@ public final class Gateway implements HttpHandler {
         WatchGrpc.getServiceDescriptor(),
         LeaseGrpc.getServiceDescriptor(),
         LeasesGrpc.getServiceDescriptor(),
+        TimesGrpc.getServiceDescriptor(),
         UsageGrpc.getServiceDescriptor(),
         QuotasGrpc.getServiceDescriptor(),
         LoadGrpc.getServiceDescriptor(),

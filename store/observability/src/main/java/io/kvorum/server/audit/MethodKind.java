@@ -50,6 +50,7 @@ enum MethodKind {
     READ.add(all, "kvorum.v1.Standby", "Status");
     CHANGE.add(all, "kvorum.v1.Quotas", "Set Delete");
     READ.add(all, "kvorum.v1.Quotas", "List");
+    READ.add(all, "kvorum.v1.Times", "RevisionAt TimesOf");
     READ.add(all, "kvorum.v1.Usage", "Tree");
     READ.add(all, "kvorum.v1.Load", "Top");
     READ.add(all, "grpc.health.v1.Health", "Check Watch");

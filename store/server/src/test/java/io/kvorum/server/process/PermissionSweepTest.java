@@ -39,6 +39,7 @@ import io.kvorum.protocol.v1.LeasesGrpc;
 import io.kvorum.protocol.v1.LoadGrpc;
 import io.kvorum.protocol.v1.QuotasGrpc;
 import io.kvorum.protocol.v1.StandbyGrpc;
+import io.kvorum.protocol.v1.TimesGrpc;
 import io.kvorum.protocol.v1.UsageGrpc;
 import io.kvorum.protocol.v3electionpb.ElectionGrpc;
 import io.kvorum.protocol.v3lockpb.LockGrpc;
@@ -118,6 +119,7 @@ class PermissionSweepTest {
   private static Map<String, MethodDescriptor<Message, Message>> clientMethods() {
     return methods(
         KVGrpc.getServiceDescriptor(), WatchGrpc.getServiceDescriptor(), LeaseGrpc.getServiceDescriptor(), ClusterGrpc.getServiceDescriptor(),
+        TimesGrpc.getServiceDescriptor(),
         UsageGrpc.getServiceDescriptor(), QuotasGrpc.getServiceDescriptor(),
         MaintenanceGrpc.getServiceDescriptor(), AuthGrpc.getServiceDescriptor(), LockGrpc.getServiceDescriptor(), ElectionGrpc.getServiceDescriptor(),
         HealthGrpc.getServiceDescriptor(), AdminGrpc.getServiceDescriptor(), BackupGrpc.getServiceDescriptor(), LeasesGrpc.getServiceDescriptor(),

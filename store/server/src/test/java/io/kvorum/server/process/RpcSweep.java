@@ -27,6 +27,7 @@ import io.kvorum.protocol.v1.LeasesGrpc;
 import io.kvorum.protocol.v1.LoadGrpc;
 import io.kvorum.protocol.v1.QuotasGrpc;
 import io.kvorum.protocol.v1.StandbyGrpc;
+import io.kvorum.protocol.v1.TimesGrpc;
 import io.kvorum.protocol.v1.UsageGrpc;
 import io.kvorum.protocol.v3electionpb.ElectionGrpc;
 import io.kvorum.protocol.v3lockpb.LockGrpc;
@@ -110,6 +111,7 @@ final class RpcSweep implements AutoCloseable {
             KVGrpc.getServiceDescriptor(),
             WatchGrpc.getServiceDescriptor(),
             LeaseGrpc.getServiceDescriptor(),
+            TimesGrpc.getServiceDescriptor(),
             UsageGrpc.getServiceDescriptor(),
             QuotasGrpc.getServiceDescriptor(),
             ClusterGrpc.getServiceDescriptor(),

@@ -46,7 +46,8 @@ final class UpstreamCall<Q, R> extends ClientCall<Q, R> {
           "etcdserverpb.KV/Range", "etcdserverpb.KV/RangeStream", "etcdserverpb.Lease/LeaseTimeToLive", "etcdserverpb.Lease/LeaseLeases",
           "etcdserverpb.Cluster/MemberList", "etcdserverpb.Maintenance/Status", "etcdserverpb.Maintenance/Hash", "etcdserverpb.Maintenance/HashKV",
           "etcdserverpb.Maintenance/Snapshot", "etcdserverpb.Auth/UserGet", "etcdserverpb.Auth/UserList", "etcdserverpb.Auth/RoleGet", "etcdserverpb.Auth/RoleList",
-          "etcdserverpb.Auth/AuthStatus", "kvorum.v1.Leases/ListExpiries", "kvorum.v1.Usage/Tree", "kvorum.v1.Quotas/List", "kvorum.v1.Load/Top", "kvorum.v1.Standby/Status");
+          "etcdserverpb.Auth/AuthStatus", "kvorum.v1.Leases/ListExpiries", "kvorum.v1.Usage/Tree", "kvorum.v1.Quotas/List", "kvorum.v1.Load/Top", "kvorum.v1.Standby/Status",
+          "kvorum.v1.Times/RevisionAt", "kvorum.v1.Times/TimesOf");
 
   /** A member that says so may be cut off, or about to end: another one may do better. */
   private static final Set<String> MEMBER_FAILURES =
