@@ -491,6 +491,10 @@ spec:
                 - "Verified"
                 - "Verifying"
                 type: "string"
+              progress:
+                description: "How much the running Job has processed."
+                maxLength: 256
+                type: "string"
               reason:
                 description: "A machine-readable reason why the backup failed."
                 maxLength: 64
@@ -498,6 +502,10 @@ spec:
               retryAfter:
                 description: "The earliest time of the next attempt."
                 maxLength: 64
+                type: "string"
+              serviceAccountName:
+                description: "The ServiceAccount of the last Job, unless it was the default."
+                maxLength: 253
                 type: "string"
               size:
                 description: "The size of the backup, for example 312Mi."

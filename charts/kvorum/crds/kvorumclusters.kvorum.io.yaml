@@ -709,6 +709,9 @@ spec:
                 maxLength: 32
                 pattern: "^([0-9]{1,6}(ms|s|m|h))+$"
                 type: "string"
+              extendedStatus:
+                description: "Adds status.featureLevel and status.operator. The plugin of 0.5.0 and the deprecated kvorum-operator-api cannot read a cluster that has them. Default: false."
+                type: "boolean"
               healing:
                 description: "The automatic repair of unhealthy members."
                 properties:
@@ -950,20 +953,20 @@ spec:
                           description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector"
                           properties:
                             matchExpressions:
-                              description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchExpressions"
+                              description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector"
                               items:
-                                description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchExpressions"
+                                description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector"
                                 properties:
                                   key:
-                                    description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchExpressions.key"
+                                    description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector"
                                     type: "string"
                                   operator:
-                                    description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchExpressions.operator"
+                                    description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector"
                                     type: "string"
                                   values:
-                                    description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchExpressions.values"
+                                    description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector"
                                     items:
-                                      description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchExpressions.values"
+                                      description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector"
                                       type: "string"
                                     type: "array"
                                 type: "object"
@@ -971,27 +974,27 @@ spec:
                             matchLabels:
                               additionalProperties:
                                 type: "string"
-                              description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchLabels"
+                              description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector"
                               type: "object"
                           type: "object"
                         podSelector:
                           description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector"
                           properties:
                             matchExpressions:
-                              description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchExpressions"
+                              description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector"
                               items:
-                                description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchExpressions"
+                                description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector"
                                 properties:
                                   key:
-                                    description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchExpressions.key"
+                                    description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector"
                                     type: "string"
                                   operator:
-                                    description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchExpressions.operator"
+                                    description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector"
                                     type: "string"
                                   values:
-                                    description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchExpressions.values"
+                                    description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector"
                                     items:
-                                      description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchExpressions.values"
+                                      description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector"
                                       type: "string"
                                     type: "array"
                                 type: "object"
@@ -999,7 +1002,7 @@ spec:
                             matchLabels:
                               additionalProperties:
                                 type: "string"
-                              description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchLabels"
+                              description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector"
                               type: "object"
                           type: "object"
                       type: "object"
@@ -1034,20 +1037,20 @@ spec:
                           description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector"
                           properties:
                             matchExpressions:
-                              description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchExpressions"
+                              description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector"
                               items:
-                                description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchExpressions"
+                                description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector"
                                 properties:
                                   key:
-                                    description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchExpressions.key"
+                                    description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector"
                                     type: "string"
                                   operator:
-                                    description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchExpressions.operator"
+                                    description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector"
                                     type: "string"
                                   values:
-                                    description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchExpressions.values"
+                                    description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector"
                                     items:
-                                      description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchExpressions.values"
+                                      description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector"
                                       type: "string"
                                     type: "array"
                                 type: "object"
@@ -1055,27 +1058,27 @@ spec:
                             matchLabels:
                               additionalProperties:
                                 type: "string"
-                              description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector.matchLabels"
+                              description: "See kubectl explain networkpolicy.spec.ingress.from.namespaceSelector"
                               type: "object"
                           type: "object"
                         podSelector:
                           description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector"
                           properties:
                             matchExpressions:
-                              description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchExpressions"
+                              description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector"
                               items:
-                                description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchExpressions"
+                                description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector"
                                 properties:
                                   key:
-                                    description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchExpressions.key"
+                                    description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector"
                                     type: "string"
                                   operator:
-                                    description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchExpressions.operator"
+                                    description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector"
                                     type: "string"
                                   values:
-                                    description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchExpressions.values"
+                                    description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector"
                                     items:
-                                      description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchExpressions.values"
+                                      description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector"
                                       type: "string"
                                     type: "array"
                                 type: "object"
@@ -1083,7 +1086,7 @@ spec:
                             matchLabels:
                               additionalProperties:
                                 type: "string"
-                              description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector.matchLabels"
+                              description: "See kubectl explain networkpolicy.spec.ingress.from.podSelector"
                               type: "object"
                           type: "object"
                       type: "object"
@@ -1222,20 +1225,20 @@ spec:
                                       description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector"
                                       properties:
                                         matchExpressions:
-                                          description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions"
+                                          description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector"
                                           items:
-                                            description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions"
+                                            description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector"
                                             properties:
                                               key:
-                                                description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions.key"
+                                                description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector"
                                                 type: "string"
                                               operator:
-                                                description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions.operator"
+                                                description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector"
                                                 type: "string"
                                               values:
-                                                description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions.values"
+                                                description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector"
                                                 items:
-                                                  description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions.values"
+                                                  description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector"
                                                   type: "string"
                                                 type: "array"
                                             type: "object"
@@ -1243,7 +1246,7 @@ spec:
                                         matchLabels:
                                           additionalProperties:
                                             type: "string"
-                                          description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchLabels"
+                                          description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector"
                                           type: "object"
                                       type: "object"
                                     matchLabelKeys:
@@ -1262,20 +1265,20 @@ spec:
                                       description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector"
                                       properties:
                                         matchExpressions:
-                                          description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions"
+                                          description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector"
                                           items:
-                                            description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions"
+                                            description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector"
                                             properties:
                                               key:
-                                                description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions.key"
+                                                description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector"
                                                 type: "string"
                                               operator:
-                                                description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions.operator"
+                                                description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector"
                                                 type: "string"
                                               values:
-                                                description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions.values"
+                                                description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector"
                                                 items:
-                                                  description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions.values"
+                                                  description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector"
                                                   type: "string"
                                                 type: "array"
                                             type: "object"
@@ -1283,7 +1286,7 @@ spec:
                                         matchLabels:
                                           additionalProperties:
                                             type: "string"
-                                          description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchLabels"
+                                          description: "See kubectl explain pod.spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector"
                                           type: "object"
                                       type: "object"
                                     namespaces:
@@ -1312,20 +1315,20 @@ spec:
                                   description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector"
                                   properties:
                                     matchExpressions:
-                                      description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector.matchExpressions"
+                                      description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector"
                                       items:
-                                        description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector.matchExpressions"
+                                        description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector"
                                         properties:
                                           key:
-                                            description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector.matchExpressions.key"
+                                            description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector"
                                             type: "string"
                                           operator:
-                                            description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector.matchExpressions.operator"
+                                            description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector"
                                             type: "string"
                                           values:
-                                            description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector.matchExpressions.values"
+                                            description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector"
                                             items:
-                                              description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector.matchExpressions.values"
+                                              description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector"
                                               type: "string"
                                             type: "array"
                                         type: "object"
@@ -1333,7 +1336,7 @@ spec:
                                     matchLabels:
                                       additionalProperties:
                                         type: "string"
-                                      description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector.matchLabels"
+                                      description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector"
                                       type: "object"
                                   type: "object"
                                 matchLabelKeys:
@@ -1352,20 +1355,20 @@ spec:
                                   description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector"
                                   properties:
                                     matchExpressions:
-                                      description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector.matchExpressions"
+                                      description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector"
                                       items:
-                                        description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector.matchExpressions"
+                                        description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector"
                                         properties:
                                           key:
-                                            description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector.matchExpressions.key"
+                                            description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector"
                                             type: "string"
                                           operator:
-                                            description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector.matchExpressions.operator"
+                                            description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector"
                                             type: "string"
                                           values:
-                                            description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector.matchExpressions.values"
+                                            description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector"
                                             items:
-                                              description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector.matchExpressions.values"
+                                              description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector"
                                               type: "string"
                                             type: "array"
                                         type: "object"
@@ -1373,7 +1376,7 @@ spec:
                                     matchLabels:
                                       additionalProperties:
                                         type: "string"
-                                      description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector.matchLabels"
+                                      description: "See kubectl explain pod.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector"
                                       type: "object"
                                   type: "object"
                                 namespaces:
@@ -1403,20 +1406,20 @@ spec:
                                       description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector"
                                       properties:
                                         matchExpressions:
-                                          description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions"
+                                          description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector"
                                           items:
-                                            description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions"
+                                            description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector"
                                             properties:
                                               key:
-                                                description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions.key"
+                                                description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector"
                                                 type: "string"
                                               operator:
-                                                description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions.operator"
+                                                description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector"
                                                 type: "string"
                                               values:
-                                                description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions.values"
+                                                description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector"
                                                 items:
-                                                  description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchExpressions.values"
+                                                  description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector"
                                                   type: "string"
                                                 type: "array"
                                             type: "object"
@@ -1424,7 +1427,7 @@ spec:
                                         matchLabels:
                                           additionalProperties:
                                             type: "string"
-                                          description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector.matchLabels"
+                                          description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.labelSelector"
                                           type: "object"
                                       type: "object"
                                     matchLabelKeys:
@@ -1443,20 +1446,20 @@ spec:
                                       description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector"
                                       properties:
                                         matchExpressions:
-                                          description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions"
+                                          description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector"
                                           items:
-                                            description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions"
+                                            description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector"
                                             properties:
                                               key:
-                                                description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions.key"
+                                                description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector"
                                                 type: "string"
                                               operator:
-                                                description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions.operator"
+                                                description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector"
                                                 type: "string"
                                               values:
-                                                description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions.values"
+                                                description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector"
                                                 items:
-                                                  description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchExpressions.values"
+                                                  description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector"
                                                   type: "string"
                                                 type: "array"
                                             type: "object"
@@ -1464,7 +1467,7 @@ spec:
                                         matchLabels:
                                           additionalProperties:
                                             type: "string"
-                                          description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector.matchLabels"
+                                          description: "See kubectl explain pod.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm.namespaceSelector"
                                           type: "object"
                                       type: "object"
                                     namespaces:
@@ -1493,20 +1496,20 @@ spec:
                                   description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector"
                                   properties:
                                     matchExpressions:
-                                      description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector.matchExpressions"
+                                      description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector"
                                       items:
-                                        description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector.matchExpressions"
+                                        description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector"
                                         properties:
                                           key:
-                                            description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector.matchExpressions.key"
+                                            description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector"
                                             type: "string"
                                           operator:
-                                            description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector.matchExpressions.operator"
+                                            description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector"
                                             type: "string"
                                           values:
-                                            description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector.matchExpressions.values"
+                                            description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector"
                                             items:
-                                              description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector.matchExpressions.values"
+                                              description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector"
                                               type: "string"
                                             type: "array"
                                         type: "object"
@@ -1514,7 +1517,7 @@ spec:
                                     matchLabels:
                                       additionalProperties:
                                         type: "string"
-                                      description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector.matchLabels"
+                                      description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.labelSelector"
                                       type: "object"
                                   type: "object"
                                 matchLabelKeys:
@@ -1533,20 +1536,20 @@ spec:
                                   description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector"
                                   properties:
                                     matchExpressions:
-                                      description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector.matchExpressions"
+                                      description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector"
                                       items:
-                                        description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector.matchExpressions"
+                                        description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector"
                                         properties:
                                           key:
-                                            description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector.matchExpressions.key"
+                                            description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector"
                                             type: "string"
                                           operator:
-                                            description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector.matchExpressions.operator"
+                                            description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector"
                                             type: "string"
                                           values:
-                                            description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector.matchExpressions.values"
+                                            description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector"
                                             items:
-                                              description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector.matchExpressions.values"
+                                              description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector"
                                               type: "string"
                                             type: "array"
                                         type: "object"
@@ -1554,7 +1557,7 @@ spec:
                                     matchLabels:
                                       additionalProperties:
                                         type: "string"
-                                      description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector.matchLabels"
+                                      description: "See kubectl explain pod.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution.namespaceSelector"
                                       type: "object"
                                   type: "object"
                                 namespaces:
@@ -1821,20 +1824,20 @@ spec:
                           description: "See kubectl explain pod.spec.topologySpreadConstraints.labelSelector"
                           properties:
                             matchExpressions:
-                              description: "See kubectl explain pod.spec.topologySpreadConstraints.labelSelector.matchExpressions"
+                              description: "See kubectl explain pod.spec.topologySpreadConstraints.labelSelector"
                               items:
-                                description: "See kubectl explain pod.spec.topologySpreadConstraints.labelSelector.matchExpressions"
+                                description: "See kubectl explain pod.spec.topologySpreadConstraints.labelSelector"
                                 properties:
                                   key:
-                                    description: "See kubectl explain pod.spec.topologySpreadConstraints.labelSelector.matchExpressions.key"
+                                    description: "See kubectl explain pod.spec.topologySpreadConstraints.labelSelector"
                                     type: "string"
                                   operator:
-                                    description: "See kubectl explain pod.spec.topologySpreadConstraints.labelSelector.matchExpressions.operator"
+                                    description: "See kubectl explain pod.spec.topologySpreadConstraints.labelSelector"
                                     type: "string"
                                   values:
-                                    description: "See kubectl explain pod.spec.topologySpreadConstraints.labelSelector.matchExpressions.values"
+                                    description: "See kubectl explain pod.spec.topologySpreadConstraints.labelSelector"
                                     items:
-                                      description: "See kubectl explain pod.spec.topologySpreadConstraints.labelSelector.matchExpressions.values"
+                                      description: "See kubectl explain pod.spec.topologySpreadConstraints.labelSelector"
                                       type: "string"
                                     type: "array"
                                 type: "object"
@@ -1842,7 +1845,7 @@ spec:
                             matchLabels:
                               additionalProperties:
                                 type: "string"
-                              description: "See kubectl explain pod.spec.topologySpreadConstraints.labelSelector.matchLabels"
+                              description: "See kubectl explain pod.spec.topologySpreadConstraints.labelSelector"
                               type: "object"
                           type: "object"
                         matchLabelKeys:
@@ -2702,6 +2705,20 @@ spec:
                     - "TransferLeader"
                     type: "string"
                 type: "object"
+              featureLevel:
+                description: "The feature level that the members last reported. It needs spec.extendedStatus."
+                properties:
+                  minVersion:
+                    description: "The earliest version that is known to support it."
+                    maxLength: 64
+                    type: "string"
+                  number:
+                    description: "The level."
+                    type: "integer"
+                required:
+                - "minVersion"
+                - "number"
+                type: "object"
               leader:
                 description: "The current leader."
                 properties:
@@ -2867,6 +2884,21 @@ spec:
               observedGeneration:
                 description: "The generation of the spec that was last reconciled. While metadata.generation is higher, the status describes an older spec."
                 type: "integer"
+              operator:
+                description: "The operator process that wrote this status. It needs spec.extendedStatus."
+                properties:
+                  identity:
+                    description: "The holder of the leader election Lease."
+                    maxLength: 512
+                    type: "string"
+                  leaseNamespace:
+                    description: "The namespace of the Lease, or empty without one."
+                    maxLength: 63
+                    type: "string"
+                required:
+                - "identity"
+                - "leaseNamespace"
+                type: "object"
               phase:
                 description: "The lifecycle phase of the cluster."
                 enum:
@@ -2981,7 +3013,7 @@ spec:
                     type: "integer"
                 type: "object"
               summary:
-                description: "Healthy voters, desired voters and learners, for example 3/3+1L."
+                description: "Healthy voters, desired voters and learners, for example 3/3+1-joining."
                 maxLength: 64
                 type: "string"
               survivors:

@@ -46,7 +46,7 @@ func certManager(w *world) error {
 		func() error { return w.apply(issuersYaml) },
 		t.use(`{"mode": "CertManager", "issuerRef": {"name": "company"}}`), t.settlesOn("authority", 2),
 		t.upgradeFromDirectIssuing, t.settlesOn("authority", 2),
-		t.renewAuthority, t.reports("CertificatesValid", "TrustBoth"), t.killOperator, t.settlesOn("authority", 2),
+		t.renewAuthority, t.reports("CertificatesValid", "step 1 of 3"), t.killOperator, t.settlesOn("authority", 2),
 		t.backUp,
 		func() error { return t.unchanged(uids) },
 		// Every peer and the agent have to connect again.

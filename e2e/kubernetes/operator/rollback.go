@@ -61,6 +61,10 @@ func rollback(w *world) error {
 		}),
 		timed("the new version is in use", func() error {
 			return suite.InOrder(
+				func() error { return d.patch(`{"extendedStatus": true, "tls": {"caOverlap": "1h"}}`) },
+				func() error {
+					return w.tool("kubectl", "-n", d.namespace, "wait", "kvc/"+d.name, "--for=jsonpath={.status.featureLevel.number}=2", "--timeout=1m")
+				},
 				func() error { return d.use("upgraded", "type: Delta") },
 				// The operator's work on users, backups and sidecars has entered no level, but the first quota does.
 				func() error { return d.canReturnTo(project.LastVersion, 2) },
@@ -72,26 +76,23 @@ func rollback(w *world) error {
 				return w.runFromManual(clustersManual, "kubectl patch kvc demo --type merge -p '{\"spec\": {\"version\"", w.root)
 			})
 		}),
+		// The new fields stay set, and the new operator has to work with CRDs that prune them.
+		timed("the CRDs are rolled back", func() error {
+			return d.changeOperator(oldVersion, 5<<28, func() error {
+				return w.runFromManual(operatorManual, "kubectl apply --server-side --force-conflicts", released)
+			})
+		}),
 		timed("the operator is rolled back", func() error {
 			return d.changeOperator(project.LastVersion, 3<<29, func() error {
 				return w.runFromManual(operatorManual, "helm rollback", w.root)
 			})
 		}),
-		// The old operator keeps CRDs that have new fields, so the API server hides no field that the new operator has written.
 		timed("the release reads what the new version has left", func() error {
 			return suite.InOrder(
 				func() error { return d.use("returned", "type: Delta, verify: true") },
 				func() error { return d.overQuota("team") },
+				func() error { return w.same("-f", filepath.Join(released, "crds")) },
 				w.operatorHasReadEverything)
-		}),
-		timed("the CRDs are rolled back", func() error {
-			return d.changeOperator(project.LastVersion, 1<<30, func() error {
-				return suite.InOrder(
-					func() error {
-						return w.runFromManual(operatorManual, "kubectl apply --server-side --force-conflicts", released)
-					},
-					func() error { return w.same("-f", filepath.Join(released, "crds")) })
-			})
 		}))
 }
 

@@ -59,9 +59,9 @@ func changeCA(w *world) error {
 	}
 	return t.withoutLockout(2,
 		t.giveSecret(ellipticKey),
-		t.use(secretSource), t.reports("CertificatesValid", "ReissueLeaves"), t.clientsSee("given"),
+		t.use(secretSource), t.reports("CertificatesValid", "step 2 of 3"), t.clientsSee("given"),
 		t.use(managedSource), t.settlesOnManaged,
-		t.use(secretSource), t.reports("CertificatesValid", "TrustBoth"), t.killOperator, t.settlesOn("given", 1),
+		t.use(secretSource), t.reports("CertificatesValid", "step 1 of 3"), t.killOperator, t.settlesOn("given", 1),
 		t.giveSecret("rsa:2048"), t.settlesOn("given", 1),
 		t.backUp,
 		func() error { return t.unchanged(uids) },

@@ -20,10 +20,10 @@ func changeCAInterrupted(w *world) error {
 	}
 	return t.withoutLockout(2,
 		t.giveSecret(ellipticKey),
-		t.use(secretSource), t.reports("CertificatesValid", "ReissueLeaves"), t.clientsSee("given"),
+		t.use(secretSource), t.reports("CertificatesValid", "step 2 of 3"), t.clientsSee("given"),
 		t.withoutANode(
 			t.use(managedSource), t.killOperator, t.reports("CertificatesValid", "waits for "+t.name+"-"), t.agentWrites,
-			t.giveSecret("rsa:2048"), t.use(secretSource), t.reports("CertificatesValid", "TrustBoth"),
+			t.giveSecret("rsa:2048"), t.use(secretSource), t.reports("CertificatesValid", "step 1 of 3"),
 			func() error { return t.patch(`{"replicas": 5}`) },
 		),
 		t.backUp, t.becomes(`{"replicas": 5}`), t.settlesOn("given", 2),

@@ -65,6 +65,7 @@ KvorumCluster:
       terminationGracePeriodSeconds: 30
       extraEnv: [{name: NOTE, value: b}]
   spread: [{spread: {require: Node, rebalanceAfter: 1h}}, {spread: {require: Zone, rebalanceAfter: never}}]
+  status: [{extendedStatus: true}, {extendedStatus: false}]
   jobs:
   - jobTemplate: {labels: {a: a}, annotations: {a: a}}
   - jobTemplate: {labels: {a: b}, annotations: {a: b}}

@@ -51,6 +51,7 @@ final class Confirmation {
 
   /** Marks the status, which has just been read from the annotation, as a mere claim. */
   void distrust() {
+    pass.status.serviceAccountName(null).progress(null);
     KvorumBackupStatus claimed = pass.status.build();
     pass.status
         .verification(null)

@@ -42,9 +42,6 @@ public record JobResult(
   /** Reason: there is no such backup. */
   public static final String NOT_FOUND = "NotFound";
 
-  /** Reason: another backup builds on it. */
-  public static final String IN_USE = "InUse";
-
   /** Reason: the repository holds only other clusters' backups. */
   public static final String FOREIGN_REPOSITORY = "ForeignRepository";
 

@@ -26,6 +26,11 @@ public record JobState(String name, BackupJob.Kind kind, Phase phase, Optional<J
     return PROGRESS.matcher(line).matches();
   }
 
+  /** Returns the progress line of a running Job's log without its rate. */
+  String amount() {
+    return message.split(",", 2)[0];
+  }
+
   /** Where a Job is in its life. */
   public enum Phase {
     /** Its pod does not run yet. */

@@ -9,6 +9,7 @@ import io.kvorum.operator.crd.KvorumBackupStatus.Artefact;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
 import io.kvorum.operator.crd.Sizes;
+import io.kvorum.operator.crd.StatusMigration;
 import io.kvorum.operator.desired.BackupJob.Kind;
 import io.kvorum.operator.desired.BackupStorage;
 import io.kvorum.operator.desired.Names;
@@ -50,7 +51,7 @@ final class Pass {
     this.seen = seen;
     this.at = seen.at();
     this.name = seen.backup().getMetadata().getName();
-    this.status = KvorumBackupStatusBuilder.builder(known).observedGeneration(seen.backup().getMetadata().getGeneration());
+    this.status = KvorumBackupStatusBuilder.builder(known).progress(null).observedGeneration(seen.backup().getMetadata().getGeneration());
   }
 
   BackupPlan finish() {
@@ -109,6 +110,7 @@ final class Pass {
 
   /** Jobs that run after the cluster was deleted need its identity. The empty name stands for the namespace's default. */
   void recordServiceAccount(String account) {
+    status.serviceAccountName(account.isEmpty() ? null : account);
     if (account.isEmpty()) {
       status.conditions(status.conditions().stream().filter(one -> !one.type().equals(KvorumBackupStatus.SERVICE_ACCOUNT)).toList());
     } else {
@@ -162,10 +164,13 @@ final class Pass {
       heartbeat();
       return;
     }
-    // The log could not be read this time.
-    boolean unknown = job.message().isEmpty() && JobState.isProgress(status.message());
-    if (!unknown) {
-      if (!amount(job.message()).equals(amount(status.message()))) {
+    KvorumBackupStatus known = seen.backup().known();
+    String before = known.progress() == null ? StatusMigration.progress(known) : known.progress();
+    // Without an amount, the log could not be read this time.
+    String amount = job.amount().isEmpty() ? before : job.amount();
+    status.progress(amount.isEmpty() ? null : amount);
+    if (!job.message().isEmpty() || before.isEmpty()) {
+      if (!amount.equals(before) || (before.isEmpty() && !status.message().isEmpty())) {
         status.heartbeatAt(Api.time(at));
       }
       status.message(job.message());
@@ -173,10 +178,6 @@ final class Pass {
     if (!status.reason().equals(JobResult.DELTA_GAP)) {
       status.reason("");
     }
-  }
-
-  private static String amount(String progress) {
-    return progress.split(",", 2)[0];
   }
 
   /** Shows that the backup is still being worked on, without a write in every pass. */

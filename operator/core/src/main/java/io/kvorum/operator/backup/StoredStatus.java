@@ -44,6 +44,7 @@ public record StoredStatus(String namespace, String name, String uid, KvorumBack
     KvorumBackupStatusBuilder copy =
         KvorumBackupStatusBuilder.builder(status)
             .job("")
+            .progress(null)
             .attempts(0)
             .retryAfter("")
             .heartbeatAt("");

@@ -20,6 +20,7 @@ import java.util.stream.Stream;
  * @param trialMember the member that runs the wanted revision, or empty
  * @param pullSecrets the pull Secrets that the image has had since it first served. Nodes cache the
  *     image, so a member that serves with other Secrets does not show that they work.
+ * @param failure the trial that could not pull its image, or null
  */
 @JsonIgnoreProperties(ignoreUnknown = true)
 public record RevisionRecord(
@@ -27,7 +28,12 @@ public record RevisionRecord(
     Revision served,
     String previousId,
     String trialMember,
-    List<String> pullSecrets) {
+    List<String> pullSecrets,
+    Failure failure) {
+  /** The id of the revision that failed, when it did, and why. */
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  public record Failure(String id, String at, String cause) {}
+
   /** The annotation of a KvorumCluster and of its KvorumMembers that holds the record. */
   public static final String ANNOTATION = Api.GROUP + "/served-revision";
 
@@ -47,7 +53,7 @@ public record RevisionRecord(
 
   /** Returns the first record of a cluster. */
   public static RevisionRecord first(KvorumCluster cluster, Revision served) {
-    return new RevisionRecord(cluster.getMetadata().getUid(), served, "", "", List.of());
+    return new RevisionRecord(cluster.getMetadata().getUid(), served, "", "", List.of(), null);
   }
 
   /** Reads the object's annotation. One that is damaged counts as absent. */
@@ -113,22 +119,26 @@ public record RevisionRecord(
             .distinct()
             .toList();
     List<String> newest = all.subList(Math.max(0, all.size() - PULL_SECRETS_MAX), all.size());
-    return new RevisionRecord(clusterUid, served, previousId, trialMember, newest);
+    return new RevisionRecord(clusterUid, served, previousId, trialMember, newest, failure);
   }
 
   /** Returns the record for the KvorumCluster that has adopted its members. */
   public RevisionRecord withCluster(String uid) {
-    return new RevisionRecord(uid, served, previousId, trialMember, pullSecrets);
+    return new RevisionRecord(uid, served, previousId, trialMember, pullSecrets, failure);
   }
 
   public RevisionRecord withTrial(String member) {
-    return new RevisionRecord(clusterUid, served, previousId, member, pullSecrets);
+    return new RevisionRecord(clusterUid, served, previousId, member, pullSecrets, null);
+  }
+
+  public RevisionRecord withFailure(Failure next) {
+    return new RevisionRecord(clusterUid, served, previousId, "", pullSecrets, next);
   }
 
   /** Returns the record after another revision has served. */
   public RevisionRecord withServed(Revision next) {
     List<String> kept = next.image().equals(served.image()) ? pullSecrets : List.of();
-    return new RevisionRecord(clusterUid, next, served.id(), "", kept);
+    return new RevisionRecord(clusterUid, next, served.id(), "", kept, null);
   }
 
   /** Returns the value of {@link #ANNOTATION}. */

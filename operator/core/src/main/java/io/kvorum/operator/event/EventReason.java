@@ -35,6 +35,7 @@ public enum EventReason {
   BLOCKED(false),
   SPEC_REJECTED(true),
   UNKNOWN_FIELDS(true),
+  TRIAL_FAILED(true),
   SPEC_ACCEPTED(false),
   NAME_TAKEN(true),
   OBJECT_REFUSED(true),

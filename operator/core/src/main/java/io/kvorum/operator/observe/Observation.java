@@ -105,6 +105,10 @@ public record Observation(
       return !ready && (restarts > 0 || !waitingReason.matches("(?s)|(Pending|ContainerCreating|PodInitializing)\\b.*"));
     }
 
+    public boolean lacksImage() {
+      return List.of("ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull").contains(waitingWord);
+    }
+
     /** Of one whose container never ended. */
     public PodState(
         String member, String uid, Instant createdAt, String templateHash, String version, boolean ready, boolean started, boolean terminating,

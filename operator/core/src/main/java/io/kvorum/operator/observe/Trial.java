@@ -8,9 +8,15 @@ package io.kvorum.operator.observe;
  * @param servedVersion the version of those pods
  * @param forceToken the value of the annotation that forces this change
  * @param forced whether the user has set that annotation, so that every member may run the change
+ * @param failure why the trial has failed and what to do, or empty
  */
 public record Trial(
-    String member, String servedTemplate, String servedVersion, String forceToken, boolean forced) {
+    String member,
+    String servedTemplate,
+    String servedVersion,
+    String forceToken,
+    boolean forced,
+    String failure) {
 
   /** Whether this member may run the change. */
   public boolean covers(String name) {

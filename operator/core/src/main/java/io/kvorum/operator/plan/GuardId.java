@@ -32,9 +32,8 @@ public enum GuardId {
     return code;
   }
 
-  /** The text for messages: the code with a readable name, such as "G6 (QuorumRemains)". */
+  /** The text for messages: a readable name, such as "guard QuorumRemains". */
   public String label() {
-    String name = Api.word(this);
-    return name.equals(code) ? code : code + " (" + name + ")";
+    return "guard " + Api.word(this);
   }
 }

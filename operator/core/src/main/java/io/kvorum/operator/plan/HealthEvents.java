@@ -27,6 +27,10 @@ public final class HealthEvents {
       }
     }
     VolumeHealth.addEvents(situation, draft);
+    RevisionTrials.condition(situation)
+        .filter(now -> now.reason().equals(EventReason.TRIAL_FAILED.text()))
+        .filter(now -> !situation.status().reason(now.type()).equals(now.reason()))
+        .ifPresent(now -> draft.event(EventReason.TRIAL_FAILED, "", now.message()));
     if (!situation.observation().store().answers().isEmpty()) {
       storage(situation, draft);
       heap(situation, draft);
@@ -93,12 +97,7 @@ public final class HealthEvents {
   }
 
   private static void heap(Situation situation, Draft draft) {
-    boolean known =
-        situation
-            .status()
-            .condition("Degraded")
-            .filter(before -> before.reason().equals(WriteRefusal.MEMORY))
-            .isPresent();
+    boolean known = situation.status().reason("Degraded").equals(WriteRefusal.MEMORY);
     WriteRefusal.of(situation)
         .filter(refusal -> !known && refusal.reason().equals(WriteRefusal.MEMORY))
         .ifPresent(

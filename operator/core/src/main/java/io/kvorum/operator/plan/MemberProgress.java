@@ -24,9 +24,6 @@ public final class MemberProgress {
   /** The condition of a member, and of a cluster that has such members. */
   public static final String CONDITION = "Advancing";
 
-  /** Separates the members in the message of the cluster's condition. */
-  public static final String SEPARATOR = "; ";
-
   private static final Duration RECENT = Duration.ofSeconds(15);
   private static final String STALLED = "Stalled";
   private static final String FINISHED = "Finished";
@@ -115,7 +112,7 @@ public final class MemberProgress {
     String text =
         busy.stream()
             .flatMap(member -> describe(situation, member).stream())
-            .collect(Collectors.joining(SEPARATOR));
+            .collect(Collectors.joining("; "));
     return Optional.of(
         new Condition(
             CONDITION,

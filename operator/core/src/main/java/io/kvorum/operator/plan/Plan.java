@@ -47,9 +47,9 @@ public record Plan(
    * @param message for people
    */
   public record Progress(Reason reason, Optional<GuardId> guard, String message) {
-    /** The message, behind the guard's number and name if there is one. */
+    /** The message, with the guard's name if there is one. */
     public String text() {
-      return guard.map(id -> id.label() + " " + message).orElse(message);
+      return guard.map(id -> message + " (" + id.label() + ")").orElse(message);
     }
   }
 

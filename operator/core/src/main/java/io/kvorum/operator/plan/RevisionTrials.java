@@ -1,15 +1,20 @@
 package io.kvorum.operator.plan;
 
+import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.ImageSpec;
 import io.kvorum.operator.crd.UpdateSpec;
 import io.kvorum.operator.desired.Revision;
 import io.kvorum.operator.desired.RevisionRecord;
+import io.kvorum.operator.desired.RevisionRecord.Failure;
+import io.kvorum.operator.event.EventReason;
+import io.kvorum.operator.event.Text;
 import io.kvorum.operator.event.TransitionTime;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.Trial;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.function.Function;
@@ -28,6 +33,7 @@ import java.util.stream.Stream;
  *       minReadySeconds}.
  *   <li>The member returns to the revision that served if it does not start and the quorum needs it
  *       or a volume is being deleted, and for a hibernation or a recovery.
+ *   <li>A trial that cannot pull its image fails. Only a requested restart repeats it.
  *   <li>Without a quorum, a return to the revision that served before needs no proof.
  * </ol>
  *
@@ -47,6 +53,9 @@ public record RevisionTrials(
 
   /** A new pod or an election usually takes less than this. */
   private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+  /** The kubelet tries several times within this, so a short outage of a registry fails nothing. */
+  private static final Duration PULL_PATIENCE = Duration.ofMinutes(5);
 
   /** Returns the record for this reconcile. There is none until a member has served. */
   public Optional<RevisionRecord> next(Optional<RevisionRecord> stored) {
@@ -68,7 +77,37 @@ public record RevisionTrials(
                 templateHash.apply(record.served()),
                 record.served().version(),
                 RevisionRecord.forceToken(situation.cluster(), wanted),
-                RevisionRecord.isForced(situation.cluster(), wanted)));
+                RevisionRecord.isForced(situation.cluster(), wanted),
+                failure(record).map(this::advice).orElse("")));
+  }
+
+  private Optional<Failure> failure(RevisionRecord record) {
+    return Optional.ofNullable(record.failure())
+        .filter(failure -> wanted.id().equals(failure.id()))
+        .filter(_ -> !RevisionRecord.isForced(situation.cluster(), wanted));
+  }
+
+  private String advice(Failure failure) {
+    String retry = "kubectl kvorum restart " + situation.cluster().getMetadata().getName();
+    return failure.cause() + "; revert or correct the spec, or try again with " + retry;
+  }
+
+  private Optional<Failure> failedPull(MemberView member) {
+    String cause = member.name() + " could not pull the image " + wanted.image() + ": ";
+    Instant due = situation.at().minus(PULL_PATIENCE);
+    return member
+        .pod()
+        .filter(pod -> pod.lacksImage() && !situation.outdated(member))
+        .filter(pod -> !keepsTrial(member) || pod.createdAt().isBefore(due))
+        .map(pod -> Text.bytes(cause + pod.waitingReason(), Api.MESSAGE / 4))
+        .map(text -> new Failure(wanted.id(), Api.time(situation.at()), text));
+  }
+
+  private boolean isRetried(Failure failure) {
+    CurrentAction action = situation.status().currentAction();
+    return situation.members().stream().anyMatch(this::isRestarting)
+        && action.cause() == CurrentAction.Cause.OPERATION
+        && situation.since(action.startedAt()).compareTo(situation.since(failure.at())) < 0;
   }
 
   private RevisionRecord advance(RevisionRecord record) {
@@ -79,10 +118,17 @@ public record RevisionTrials(
         || (quorumIsLost() && record.previousId().equals(wanted.id()))) {
       return record.withServed(wanted);
     }
+    if (failure(record).filter(failure -> !isRetried(failure)).isPresent()) {
+      return record;
+    }
     if (situation.recovering() || situation.hibernating()) {
       return record.withTrial("");
     }
     boolean inPlace = templateHash.apply(record.served()).equals(situation.facts().templateHash());
+    Optional<Failure> failed = situation.member(record.trialMember()).flatMap(this::failedPull);
+    if (failed.isPresent() && !inPlace && !RevisionRecord.isForced(situation.cluster(), wanted)) {
+      return record.withFailure(failed.get());
+    }
     return record.withTrial(
         situation
             .member(record.trialMember())
@@ -194,7 +240,7 @@ public record RevisionTrials(
         && situation.since(situation.status().memory().quorumLostSince()).compareTo(PATIENCE) >= 0;
   }
 
-  /** Returns the condition, which says how to force the change. */
+  /** Returns the condition, which says how to revert or force the change. */
   public static Optional<Condition> condition(Situation situation) {
     return situation.observation().trial().map(trial -> condition(situation, trial));
   }
@@ -227,6 +273,16 @@ public record RevisionTrials(
                 + RevisionRecord.FORCE
                 + "="
                 + trial.forceToken();
+    if (!trial.failure().isEmpty()) {
+      // Forcing would spread the missing image, so it helps only if the old pods fail too.
+      boolean oldPodFails =
+          situation.members().stream()
+              .filter(situation::outdated)
+              .anyMatch(member -> member.pod().orElseThrow().failing());
+      reason = EventReason.TRIAL_FAILED.text();
+      message =
+          trial.failure() + (oldPodFails && !situation.quorumAvailable() ? "; " + message : "");
+    }
     return new Condition(
         CONDITION, Condition.Status.FALSE, reason, message, since, metadata.getGeneration());
   }

@@ -1,24 +1,23 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.Condition.Status;
 import io.kvorum.operator.crd.KvorumClusterSpec;
+import io.kvorum.operator.crd.KvorumClusterStatus;
+import io.kvorum.operator.crd.KvorumClusterStatus.FeatureLevel;
 import io.kvorum.operator.crd.KvorumClusterStatus.Version;
+import io.kvorum.operator.crd.StatusMigration;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
  * Finds the earliest version that a cluster can return to, from the feature level that its members
  * report.
  *
- * <p>The level must be known while the members are down too. The message of the condition stores
- * it, because older operators and libraries reject a new field in the status.
+ * <p>The level must be known while the members are down too, so the status stores it.
  */
 public final class Rollback {
   /** The type of the condition. */
@@ -35,9 +34,6 @@ public final class Rollback {
 
   /** Earlier versions do not start with damaged files, and ignore the option feature-level. */
   private static final MinorVersion V0_5 = new MinorVersion(0, 5);
-
-  private static final Pattern STORED =
-      Pattern.compile("feature level (\\d{1,9}), which needs version (\\S+) or later");
 
   /** The reasons of the condition. */
   public enum Reason {
@@ -174,7 +170,7 @@ public final class Rollback {
     // A restore lowers the level. Without a quorum, a lower level may be that of a lagging member.
     boolean current = situation.quorumAvailable() && !reported.isEmpty();
     Stream<Level> remembered =
-        situation.status().condition(POSSIBLE).flatMap(Rollback::levelOf).stream()
+        stored(situation.status()).stream()
             .filter(
                 old -> !current || reported.stream().anyMatch(now -> now.number() == old.number()));
     return Stream.concat(reported.stream(), remembered)
@@ -197,12 +193,15 @@ public final class Rollback {
             });
   }
 
-  private static Optional<Level> levelOf(Condition condition) {
-    Matcher stored = STORED.matcher(condition.message());
-    return stored.find()
-        ? MinorVersion.parse(stored.group(2))
-            .map(needs -> new Level(Integer.parseInt(stored.group(1)), needs))
-        : Optional.empty();
+  private static Optional<Level> stored(KvorumClusterStatus status) {
+    return Optional.ofNullable(status.featureLevel())
+        .or(() -> StatusMigration.featureLevel(status))
+        .flatMap(
+            old -> MinorVersion.parse(old.minVersion()).map(min -> new Level(old.number(), min)));
+  }
+
+  public static Optional<FeatureLevel> featureLevel(Situation situation) {
+    return level(situation).map(level -> new FeatureLevel(level.number, level.needs.toString()));
   }
 
   private static Stream<MemberAnswer> answers(Situation situation) {

@@ -82,11 +82,11 @@ public record VolumeHealth(Condition.Status status, String reason, String messag
         + " is being deleted";
   }
 
-  /** Emits one Event for each fault that the stored condition does not name yet. */
+  /** Emits one Event for each fault that the member's condition does not name yet. */
   static void addEvents(Situation situation, Draft draft) {
-    String known = situation.status().condition(INTACT).map(Condition::message).orElse("");
     for (MemberView voter : watched(situation)) {
-      Optional<String> fault = fault(voter).filter(text -> !known.contains(text));
+      String known = voter.condition(INTACT).map(Condition::reason).orElse("");
+      Optional<String> fault = fault(voter).filter(_ -> !known.equals(reason(voter)));
       if (fault.isPresent() && voter.volumeLost()) {
         draft.event(EventReason.VOLUME_LOST, "", fault.get());
       } else if (fault.isPresent()) {
@@ -104,7 +104,12 @@ public record VolumeHealth(Condition.Status status, String reason, String messag
     return situation.cluster().isMarkedForDeletion() ? List.of() : situation.voters();
   }
 
-  private static Optional<String> fault(MemberView voter) {
+  /** Returns the reason of a member's own condition, which it has only during a fault. */
+  public static String reason(MemberView voter) {
+    return (voter.volumeLost() ? EventReason.VOLUME_LOST : EventReason.VOLUME_DELETING).text();
+  }
+
+  public static Optional<String> fault(MemberView voter) {
     if (voter.volumeLost()) {
       return Optional.of(voter.name() + " has lost its volume");
     }

@@ -102,6 +102,8 @@ final class Conditions {
         status.conditions(), MemberDiagnosis.REACHABLE, reachable, reachable == Status.TRUE ? "Answers" : "NoAnswer", reachable == Status.TRUE ? "" : cause,
         situation)));
     MemberProgress.condition(situation, member).ifPresent(conditions::add);
+    VolumeHealth.fault(member).filter(_ -> member.voter(situation.listed()))
+        .ifPresent(text -> conditions.add(carried(status.conditions(), VolumeHealth.INTACT, Status.FALSE, VolumeHealth.reason(member), text, situation)));
     conditions.addAll(MemberRepairs.conditions(situation, member));
     LeaderChoice.slowness(member).ifPresent(text -> conditions.add(carried(status.conditions(), LeaderChoice.SLOW, Status.TRUE, "HandedOver", text, situation)));
     return KvorumMemberStatusBuilder.builder(status).conditions(conditions).build();
@@ -282,7 +284,7 @@ final class Conditions {
     } else if (expected && ClockSkew.of(situation).isPresent()) {
       set("Degraded", Status.TRUE, "ClockSkew", ClockSkew.of(situation).get());
     } else {
-      set("Degraded", Status.FALSE, "Healthy", "");
+      set("Degraded", Status.FALSE, plan.clusterId() == 0 ? "NotStarted" : "Healthy", "");
     }
   }
 
@@ -342,6 +344,9 @@ final class Conditions {
         certificates.certificates().stream().filter(one -> one.notAfter().isBefore(now.plus(EXPIRES_SOON))).map(one -> one.name()).findFirst();
     TrustProgress progress = certificates.progress();
     String obstacles = joined(progress.problem(), progress.waitingFor());
+    if (certificates.phase() != Certificates.Phase.STABLE) {
+      set(CertificatePhases.ROTATING, Status.TRUE, Api.word(certificates.phase()), "");
+    }
     if (expired.isPresent()) {
       set("CertificatesValid", Status.FALSE, "Expired", joined(expired.get(), obstacles));
     } else if (!progress.problem().isEmpty()) {
@@ -349,7 +354,7 @@ final class Conditions {
     } else if (soon.isPresent()) {
       set("CertificatesValid", Status.FALSE, "ExpiringSoon", joined(soon.get(), obstacles));
     } else if (certificates.phase() != Certificates.Phase.STABLE) {
-      set("CertificatesValid", Status.TRUE, CertificatePhases.IN_PROGRESS, joined(Api.word(certificates.phase()), obstacles));
+      set("CertificatesValid", Status.TRUE, CertificatePhases.IN_PROGRESS, joined(CertificatePhases.describe(certificates.phase()), obstacles));
     } else if (!obstacles.isEmpty()) {
       set("CertificatesValid", Status.TRUE, "WaitingForIssuer", obstacles);
     } else {

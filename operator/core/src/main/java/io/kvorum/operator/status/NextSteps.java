@@ -107,9 +107,10 @@ final class NextSteps {
     if (member.podReady() && member.answer().isEmpty()) {
       return "check that the operator can reach the member if this lasts";
     }
+    if (pod.lacksImage()) {
+      return "correct spec.version or spec.image, or add the missing pull Secret";
+    }
     return switch (pod.waitingWord()) {
-      case "ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull" ->
-          "correct spec.version or spec.image, or add the missing pull Secret";
       case "Unschedulable" ->
           "uncordon a node or make room on one, or correct spec.resources or spec.podTemplate";
       case "CreateContainerConfigError", "CreateContainerError" ->

@@ -79,7 +79,7 @@ public final class OperationStatuses {
     }
     return switch (progress.reason()) {
       case STABLE -> "waits for the operator's current step";
-      case BLOCKED -> "waits for " + progress.text();
+      case BLOCKED -> "waits before " + progress.text();
       default ->
           "waits for the cluster ("
               + Api.word(progress.reason())

@@ -8,6 +8,7 @@ import io.kvorum.operator.crd.KvorumClusterStatusBuilder;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.Explanation;
 import io.kvorum.operator.event.Text;
+import io.kvorum.operator.event.TransitionTime;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -43,14 +44,10 @@ public final class RefusalConditions {
       List<Refusal> refusals, Condition condition, KvorumClusterStatus before, Instant at) {
     return switch (condition.type()) {
       case "Ready" -> ready(refusals, condition, before, at);
-      case "Progressing" ->
-          changed(
-              condition,
-              condition.status(),
-              condition.reason(),
-              texts(refusals.stream(), condition.message()),
-              before,
-              at);
+      case "Progressing" -> {
+        String message = texts(refusals.stream(), condition.message());
+        yield changed(condition, condition.status(), condition.reason(), message, before, at);
+      }
       default -> condition;
     };
   }
@@ -67,9 +64,13 @@ public final class RefusalConditions {
         missing.getFirst().reason() == EventReason.NAME_TAKEN
             ? "remove that object unless it is being deleted, or give the cluster another name"
             : "correct the spec, or the quota or policy that refuses it, and the operator retries";
-    // The refusal comes first, because it is what the rest of the message waits for.
+    // The refusal comes first. Without pods, the rest of the message would only say to wait.
     String refused = new Explanation(texts(missing.stream(), ""), step).text(MESSAGE_BYTES);
-    String message = condition.message().isEmpty() ? refused : refused + "; " + condition.message();
+    boolean alone =
+        reason.equals("Bootstrapping")
+            && before.members().stream().allMatch(one -> Api.orEmpty(one.revisionHash()).isEmpty());
+    String message =
+        alone || condition.message().isEmpty() ? refused : refused + "; " + condition.message();
     return changed(condition, Status.FALSE, reason, Text.bytes(message, MESSAGE_BYTES), before, at);
   }
 
@@ -89,12 +90,7 @@ public final class RefusalConditions {
       String message,
       KvorumClusterStatus before,
       Instant at) {
-    String since =
-        before
-            .condition(from.type())
-            .filter(old -> old.status() == status)
-            .map(Condition::lastTransitionTime)
-            .orElse(status == from.status() ? from.lastTransitionTime() : Api.time(at));
+    String since = TransitionTime.of(before.condition(from.type()), status, at);
     return new Condition(from.type(), status, reason, message, since, from.observedGeneration());
   }
 }

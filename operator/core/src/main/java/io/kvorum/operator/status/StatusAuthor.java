@@ -1,15 +1,13 @@
 package io.kvorum.operator.status;
 
-import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.crd.KvorumClusterStatusBuilder;
+import io.kvorum.operator.crd.StatusMigration;
 import io.kvorum.operator.event.TransitionTime;
 import java.time.Instant;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -29,23 +27,13 @@ public record StatusAuthor(String identity, String leaseNamespace, boolean publi
 
   private static final String PUBLIC = "PublicLease";
   private static final String PRIVATE = "PrivateLease";
-  private static final Pattern MESSAGE =
-      Pattern.compile(
-          "this status is current while the operator (\\S+)"
-              + "(?: holds its Lease in the namespace ([a-z0-9-]+)| runs)");
 
   /** Returns the author that a status names, which an operator before 0.5.0 does not do. */
   public static Optional<StatusAuthor> of(KvorumClusterStatus status) {
-    Optional<Condition> condition = status.condition(CONDITION);
-    return condition
-        .map(found -> MESSAGE.matcher(found.message()))
-        .filter(Matcher::matches)
-        .map(
-            parts ->
-                new StatusAuthor(
-                    parts.group(1),
-                    Api.orEmpty(parts.group(2)),
-                    PUBLIC.equals(condition.get().reason())));
+    boolean isPublic = PUBLIC.equals(status.reason(CONDITION));
+    return Optional.ofNullable(status.operator())
+        .or(() -> StatusMigration.operator(status))
+        .map(found -> new StatusAuthor(found.identity(), found.leaseNamespace(), isPublic));
   }
 
   /** Returns the status with this author. */
@@ -64,7 +52,9 @@ public record StatusAuthor(String identity, String leaseNamespace, boolean publi
             message,
             TransitionTime.of(stored.known().condition(CONDITION), Condition.Status.TRUE, now),
             stored.getMetadata().getGeneration());
+    boolean extended = Boolean.TRUE.equals(stored.getSpec().extendedStatus());
     return KvorumClusterStatusBuilder.builder(status)
+        .operator(extended ? new KvorumClusterStatus.Operator(identity, leaseNamespace) : null)
         .conditions(Stream.concat(status.conditions().stream(), Stream.of(managed)).toList())
         .build();
   }

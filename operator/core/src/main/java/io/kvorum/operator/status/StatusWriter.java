@@ -30,6 +30,7 @@ import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.SpecCheck;
 import io.kvorum.operator.plan.StandbyFacts;
 import io.kvorum.operator.plan.Steps;
+import io.kvorum.operator.plan.VolumeHealth;
 import io.kvorum.operator.plan.WriteRefusal;
 import io.kvorum.operator.plan.rung.QuorumLoss;
 import java.util.List;
@@ -76,6 +77,7 @@ public final class StatusWriter {
         .conditions(Stream.concat(Conditions.of(situation, plan).stream(),
             Stream.concat(MemberProgress.condition(situation).stream(), RevisionTrials.condition(situation).stream())).toList())
         .memory(plan.memory())
+        .featureLevel(Boolean.TRUE.equals(situation.spec().extendedStatus()) ? Rollback.featureLevel(situation).orElse(null) : null)
         .build();
   }
 
@@ -126,7 +128,7 @@ public final class StatusWriter {
       return Phase.PAUSED;
     }
     if (situation.hibernating()) {
-      return Phase.HIBERNATED;
+      return situation.observation().pods().isEmpty() ? Phase.HIBERNATED : Phase.UPDATING;
     }
     if (plan.clusterId() == 0) {
       boolean restoring = situation.spec().bootstrap() != null && situation.spec().bootstrap().restores();
@@ -144,6 +146,11 @@ public final class StatusWriter {
     if (WriteRefusal.of(situation).isPresent()) {
       return Phase.DEGRADED;
     }
+    if (!VolumeHealth.deleting(situation).isEmpty() || situation.voters().stream().anyMatch(MemberView::otherStorageClass)
+        || situation.currentAction().filter(action -> action.cause() == CurrentAction.Cause.VOLUME_LOST).isPresent()) {
+      // Members join and leave to replace volumes, and not to change the size.
+      reason = reason == Reason.SCALING_UP || reason == Reason.SCALING_DOWN || situation.voterCount() > situation.spec().replicas() ? Reason.ROLLING_UPDATE : reason;
+    }
     return switch (reason) {
       case SCALING_UP, SCALING_DOWN -> Phase.SCALING;
       case ROLLING_UPDATE -> Phase.UPDATING;
@@ -154,7 +161,7 @@ public final class StatusWriter {
 
   private static String summary(Situation situation) {
     int learners = situation.learners().size();
-    return situation.healthyVoters().size() + "/" + situation.spec().replicas() + (learners == 0 ? "" : "+" + learners + "L");
+    return situation.healthyVoters().size() + "/" + situation.spec().replicas() + (learners == 0 ? "" : "+" + learners + "-joining");
   }
 
   private static Leader leader(Situation situation, KvorumClusterStatus old) {

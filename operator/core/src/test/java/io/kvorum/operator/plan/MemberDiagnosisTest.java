@@ -210,10 +210,11 @@ class MemberDiagnosisTest {
   void aGuardHasItsNameBesideItsNumber() {
     Scene scene = Scene.of(3).spec("replicas", 5).answer(1, answer -> Change.applied(answer, 10));
     assertThat(condition(scene, "Progressing").message())
-        .startsWith("G7 (VotersCaughtUp) adding a member");
+        .startsWith("adding a member")
+        .endsWith("(guard VotersCaughtUp)");
     assertThat(pass(scene, EventReason.BLOCKED))
         .singleElement()
         .asString()
-        .startsWith("G7 (VotersCaughtUp) ");
+        .endsWith("(guard VotersCaughtUp)");
   }
 }

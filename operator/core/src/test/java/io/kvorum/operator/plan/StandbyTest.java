@@ -307,6 +307,13 @@ class StandbyTest {
   }
 
   @Test
+  void aFieldSkipsTheLeaseCheck() {
+    reports(in(State.FOLLOWING));
+    ask("promote", Map.of("skipLeaseCheck", true));
+    assertThat(scene.plan().action()).contains(new Action.PromoteStandby(REQUEST, false, true));
+  }
+
+  @Test
   void anAnnotationSkipsTheLeaseCheck() {
     reports(in(State.FOLLOWING));
     ask("promote", Map.of());

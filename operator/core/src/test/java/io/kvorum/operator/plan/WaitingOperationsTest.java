@@ -49,7 +49,7 @@ class WaitingOperationsTest {
   @Test
   void behindAGuard() {
     scene.answer(0, answer -> Change.applied(answer, 6_000_000));
-    assertThat(pendingMessage()).startsWith("waits for G7 (VotersCaughtUp) ");
+    assertThat(pendingMessage()).startsWith("waits before ").endsWith("(guard VotersCaughtUp)");
   }
 
   @Test

@@ -1,5 +1,7 @@
 package io.kvorum.operator.crd;
 
+import com.fasterxml.jackson.databind.EnumNamingStrategies;
+import com.fasterxml.jackson.databind.annotation.EnumNaming;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -41,6 +43,10 @@ public final class Api {
   public static final String LINE = "^[^\\x00-\\x1f\\x7f]*$";
 
   private static final Pattern PART = Pattern.compile("([0-9]{1,6})(ms|s|m|h)");
+
+  /** An enum whose constants are written as {@link Api#word} shows them. */
+  @EnumNaming(EnumNamingStrategies.UpperCamelCaseStrategy.class)
+  public interface Word {}
 
   private Api() {}
 

@@ -1,7 +1,6 @@
 package io.kvorum.operator.crd;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Default;
 import io.fabric8.generator.annotation.Size;
@@ -19,10 +18,8 @@ public record AutoCompactionSpec(
   }
 
   /** What the retention counts. */
-  public enum Mode {
-    @JsonProperty("Periodic")
+  public enum Mode implements Api.Word {
     PERIODIC,
-    @JsonProperty("Revision")
     REVISION
   }
 }

@@ -1,7 +1,6 @@
 package io.kvorum.operator.crd;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Default;
 import io.fabric8.generator.annotation.Pattern;
@@ -74,11 +73,9 @@ public record BackupSpec(
   }
 
   /** Which places backups of this cluster may name. */
-  public enum AllowedDestinations {
-    @JsonProperty("Any")
+  public enum AllowedDestinations implements Api.Word {
     ANY,
     /** The cluster's own. */
-    @JsonProperty("Own")
     OWN
   }
 

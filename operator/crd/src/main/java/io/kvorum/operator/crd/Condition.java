@@ -1,7 +1,6 @@
 package io.kvorum.operator.crd;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Required;
 import io.fabric8.generator.annotation.Size;
@@ -36,12 +35,9 @@ public record Condition(
   }
 
   /** It holds, or it does not, or nobody knows. */
-  public enum Status {
-    @JsonProperty("True")
+  public enum Status implements Api.Word {
     TRUE,
-    @JsonProperty("False")
     FALSE,
-    @JsonProperty("Unknown")
     UNKNOWN
   }
 }

@@ -1,7 +1,6 @@
 package io.kvorum.operator.crd;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Size;
 import io.soabase.recordbuilder.core.RecordBuilder;
@@ -89,39 +88,28 @@ public record CurrentAction(
   }
 
   /** Why a procedure began. */
-  public enum Cause {
+  public enum Cause implements Api.Word {
     /** A KvorumOperation asks for it. */
-    @JsonProperty("Operation")
     OPERATION,
     /** The specification asks for it. */
-    @JsonProperty("Specification")
     SPECIFICATION,
     /** There are more voters than wanted. */
-    @JsonProperty("ScaleDown")
     SCALE_DOWN,
     /** A learner did not become a voter. */
-    @JsonProperty("Abandoned")
     ABANDONED,
     /** The member has other data than the rest. */
-    @JsonProperty("Corrupt")
     CORRUPT,
     /** The member was unhealthy for too long. */
-    @JsonProperty("Unhealthy")
     UNHEALTHY,
     /** The member's volume is gone. */
-    @JsonProperty("VolumeLost")
     VOLUME_LOST,
     /** The user deleted the member object. */
-    @JsonProperty("DeletedByUser")
     DELETED_BY_USER,
     /** The member was in the member list and is no more. */
-    @JsonProperty("RemovedFromMemberList")
     REMOVED_FROM_MEMBER_LIST,
     /** The pod was made from another template than the one that is wanted. */
-    @JsonProperty("TemplateChanged")
     TEMPLATE_CHANGED,
     /** The member's file system grows only at a start. */
-    @JsonProperty("FileSystemResizePending")
     FILE_SYSTEM_RESIZE_PENDING;
 
     /** The member is one of several that a rolling update restarts. */
@@ -131,32 +119,19 @@ public record CurrentAction(
   }
 
   /** The procedures. */
-  public enum Type {
-    @JsonProperty("Bootstrap")
+  public enum Type implements Api.Word {
     BOOTSTRAP,
-    @JsonProperty("AddMember")
     ADD_MEMBER,
-    @JsonProperty("RemoveMember")
     REMOVE_MEMBER,
-    @JsonProperty("RestartMember")
     RESTART_MEMBER,
-    @JsonProperty("TransferLeader")
     TRANSFER_LEADER,
-    @JsonProperty("Defragment")
     DEFRAGMENT,
-    @JsonProperty("RelieveQuota")
     RELIEVE_QUOTA,
-    @JsonProperty("RecoverQuorum")
     RECOVER_QUORUM,
-    @JsonProperty("RestoreInPlace")
     RESTORE_IN_PLACE,
-    @JsonProperty("EnableAuth")
     ENABLE_AUTH,
-    @JsonProperty("DisableAuth")
     DISABLE_AUTH,
-    @JsonProperty("RotateCertificates")
     ROTATE_CERTIFICATES,
-    @JsonProperty("Compact")
     COMPACT
   }
 }

@@ -1,7 +1,6 @@
 package io.kvorum.operator.crd;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Pattern;
 import io.fabric8.generator.annotation.Size;
@@ -33,12 +32,9 @@ public record ImageSpec(
   }
 
   /** When the image is pulled. */
-  public enum PullPolicy {
-    @JsonProperty("Always")
+  public enum PullPolicy implements Api.Word {
     ALWAYS,
-    @JsonProperty("IfNotPresent")
     IF_NOT_PRESENT,
-    @JsonProperty("Never")
     NEVER
   }
 }

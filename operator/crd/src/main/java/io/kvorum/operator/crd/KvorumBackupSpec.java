@@ -1,7 +1,6 @@
 package io.kvorum.operator.crd;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Default;
 import io.fabric8.generator.annotation.Required;
@@ -51,22 +50,18 @@ public record KvorumBackupSpec(
   }
 
   /** What is taken. */
-  public enum Type {
+  public enum Type implements Api.Word {
     /** Everything. */
-    @JsonProperty("Full")
     FULL,
     /** What was committed since the backup before. */
-    @JsonProperty("Delta")
     DELTA
   }
 
   /** What becomes of an artefact. */
-  public enum DeletionPolicy {
+  public enum DeletionPolicy implements Api.Word {
     /** It is deleted with its object. */
-    @JsonProperty("Delete")
     DELETE,
     /** It stays. */
-    @JsonProperty("Retain")
     RETAIN
   }
 }

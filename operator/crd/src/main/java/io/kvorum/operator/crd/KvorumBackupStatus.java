@@ -1,7 +1,6 @@
 package io.kvorum.operator.crd;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Size;
 import io.soabase.recordbuilder.core.RecordBuilder;
@@ -52,6 +51,11 @@ public record KvorumBackupStatus(
     @JsonPropertyDescription("Why the backup failed, what it is waiting for, or its progress.")
         @Size(max = Api.MESSAGE)
         String message,
+    @JsonPropertyDescription("How much the running Job has processed.") @Size(max = 256)
+        String progress,
+    @JsonPropertyDescription("The ServiceAccount of the last Job, unless it was the default.")
+        @Size(max = Api.NAME)
+        String serviceAccountName,
     @JsonPropertyDescription(
             "The conditions Completed, Verified, RepositoryChecked, OwnsData, DeletesData and"
                 + " ServiceAccount.")
@@ -84,7 +88,7 @@ public record KvorumBackupStatus(
    */
   public static final String CONFIRMED = "Confirmed";
 
-  /** Condition whose message is the name of the ServiceAccount that the last Job ran as. */
+  /** Condition that repeats {@link #serviceAccountName} for release 0.5.0. */
   public static final String SERVICE_ACCOUNT = "ServiceAccount";
 
   /** Of a backup that nobody has looked at. */
@@ -116,7 +120,7 @@ public record KvorumBackupStatus(
    * Returns the ServiceAccount that Jobs use after the cluster was deleted, or "" for the default.
    */
   public String jobServiceAccount() {
-    return condition(SERVICE_ACCOUNT).map(Condition::message).orElse("");
+    return serviceAccountName == null ? StatusMigration.serviceAccount(this) : serviceAccountName;
   }
 
   /**
@@ -131,21 +135,15 @@ public record KvorumBackupStatus(
    * Where a backup is in its life. Completed, Verified and Failed are final, until a verification
    * is asked for.
    */
-  public enum Phase {
-    @JsonProperty("Pending")
+  public enum Phase implements Api.Word {
     PENDING,
-    @JsonProperty("Running")
     RUNNING,
     /** The artefact is published. */
-    @JsonProperty("Completed")
     COMPLETED,
-    @JsonProperty("Verifying")
     VERIFYING,
     /** Restored, and its content found equal. */
-    @JsonProperty("Verified")
     VERIFIED,
     /** Nothing was published, or what was published is not what was taken. */
-    @JsonProperty("Failed")
     FAILED;
 
     /** Nothing is under way. */

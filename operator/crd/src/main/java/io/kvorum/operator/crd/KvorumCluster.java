@@ -89,12 +89,8 @@ public final class KvorumCluster extends KvorumResource<KvorumClusterSpec, Kvoru
    * one cannot follow it.
    */
   public String acceptedVersion() {
-    boolean known =
-        getStatus() != null
-            && getStatus().version() != null
-            && getStatus().version().target() != null
-            && !getStatus().version().target().isEmpty();
-    return known ? getStatus().version().target() : getSpec().version();
+    String target = known().version() == null ? "" : Api.orEmpty(known().version().target());
+    return target.isEmpty() ? getSpec().version() : target;
   }
 
   /**
@@ -104,7 +100,7 @@ public final class KvorumCluster extends KvorumResource<KvorumClusterSpec, Kvoru
    */
   public String rootSecret() {
     if (!getSpec().wantsAuth()) {
-      return getStatus() == null ? "" : getStatus().memory().rootSecret();
+      return known().memory().rootSecret();
     }
     String given = getSpec().auth().rootCredentialsSecretRef();
     return given == null || given.isEmpty() ? getMetadata().getName() + "-root" : given;

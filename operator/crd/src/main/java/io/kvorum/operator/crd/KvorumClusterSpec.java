@@ -164,7 +164,11 @@ public record KvorumClusterSpec(
     @JsonPropertyDescription(
             "Which pods may get an agent for this cluster as a sidecar, through the label"
                 + " kvorum.io/inject. Default: the pods in the cluster's own namespace.")
-        InjectionSpec injection) {
+        InjectionSpec injection,
+    @JsonPropertyDescription(
+            "Adds status.featureLevel and status.operator. The plugin of 0.5.0 and the deprecated"
+                + " kvorum-operator-api cannot read a cluster that has them. Default: false.")
+        Boolean extendedStatus) {
 
   /** Quota that the server uses when none is given, in bytes. */
   public static final long DEFAULT_QUOTA = 2L << 30;

@@ -1,7 +1,6 @@
 package io.kvorum.operator.crd;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Required;
 import io.fabric8.generator.annotation.Size;
@@ -20,7 +19,7 @@ public record KvorumClusterStatus(
         Long observedGeneration,
     @JsonPropertyDescription("The lifecycle phase of the cluster.")
         Phase phase,
-    @JsonPropertyDescription("Healthy voters, desired voters and learners, for example 3/3+1L.")
+    @JsonPropertyDescription("Healthy voters, desired voters and learners, for example 3/3+1-joining.")
         @Size(max = 64) String summary,
     @JsonPropertyDescription("The current number of voters.")
         @StatusReplicas Integer replicas,
@@ -57,7 +56,11 @@ public record KvorumClusterStatus(
     @JsonPropertyDescription("The conditions of the cluster. Ready shows whether it serves as specified.")
         @Size(max = 32) List<Condition> conditions,
     @JsonPropertyDescription("Internal state that the operator keeps across its own restarts.")
-        Memory memory) {
+        Memory memory,
+    @JsonPropertyDescription("The feature level that the members last reported. It needs spec.extendedStatus.")
+        FeatureLevel featureLevel,
+    @JsonPropertyDescription("The operator process that wrote this status. It needs spec.extendedStatus.")
+        Operator operator) {
   /** Of a cluster that was never looked at. */
   public static final KvorumClusterStatus EMPTY = KvorumClusterStatusBuilder.builder().build();
 
@@ -81,31 +84,32 @@ public record KvorumClusterStatus(
     return conditions.stream().filter(condition -> condition.type().equals(type)).findFirst();
   }
 
+  /** The reason of this condition, or an empty text. */
+  public String reason(String type) {
+    return condition(type).map(Condition::reason).orElse("");
+  }
+
+  public record FeatureLevel(
+      @JsonPropertyDescription("The level.") @Required int number,
+      @JsonPropertyDescription("The earliest version that is known to support it.") @Required @Size(max = 64) String minVersion) {}
+
+  public record Operator(
+      @JsonPropertyDescription("The holder of the leader election Lease.") @Required @Size(max = 512) String identity,
+      @JsonPropertyDescription("The namespace of the Lease, or empty without one.") @Required @Size(max = 63) String leaseNamespace) {}
+
   /** Where the cluster is in its life, in one word. */
-  public enum Phase {
-    @JsonProperty("Pending")
+  public enum Phase implements Api.Word {
     PENDING,
-    @JsonProperty("Bootstrapping")
     BOOTSTRAPPING,
-    @JsonProperty("Restoring")
     RESTORING,
-    @JsonProperty("Running")
     RUNNING,
-    @JsonProperty("Updating")
     UPDATING,
-    @JsonProperty("Scaling")
     SCALING,
-    @JsonProperty("Degraded")
     DEGRADED,
-    @JsonProperty("QuorumLost")
     QUORUM_LOST,
-    @JsonProperty("Hibernated")
     HIBERNATED,
-    @JsonProperty("Paused")
     PAUSED,
-    @JsonProperty("Deleting")
     DELETING,
-    @JsonProperty("Failed")
     FAILED
   }
 

@@ -1,7 +1,6 @@
 package io.kvorum.operator.crd;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Min;
 import io.fabric8.generator.annotation.Required;
@@ -39,15 +38,12 @@ public record KvorumMemberSpec(
   }
 
   /** How a member first comes into being. */
-  public enum JoinMode {
+  public enum JoinMode implements Api.Word {
     /** Forms a cluster of one on an empty volume. */
-    @JsonProperty("Seed")
     SEED,
     /** Joins a cluster that has accepted it. */
-    @JsonProperty("Join")
     JOIN,
     /** Forms a cluster of one from a backup. */
-    @JsonProperty("RestoreSeed")
     RESTORE_SEED
   }
 }

@@ -1,7 +1,6 @@
 package io.kvorum.operator.crd;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Size;
 import io.soabase.recordbuilder.core.RecordBuilder;
@@ -70,36 +69,23 @@ public record KvorumMemberStatus(
   }
 
   /** What it does in the cluster; absent before the cluster has accepted it. */
-  public enum Role {
-    @JsonProperty("Learner")
+  public enum Role implements Api.Word {
     LEARNER,
-    @JsonProperty("Voter")
     VOTER,
-    @JsonProperty("Leader")
     LEADER
   }
 
   /** Where it is in its life. */
-  public enum Phase {
-    @JsonProperty("Pending")
+  public enum Phase implements Api.Word {
     PENDING,
-    @JsonProperty("Registered")
     REGISTERED,
-    @JsonProperty("Starting")
     STARTING,
-    @JsonProperty("CatchingUp")
     CATCHING_UP,
-    @JsonProperty("Voting")
     VOTING,
-    @JsonProperty("Draining")
     DRAINING,
-    @JsonProperty("Removing")
     REMOVING,
-    @JsonProperty("Recreating")
     RECREATING,
-    @JsonProperty("Replacing")
     REPLACING,
-    @JsonProperty("Failed")
     FAILED
   }
 }

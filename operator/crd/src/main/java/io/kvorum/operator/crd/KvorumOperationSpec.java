@@ -1,7 +1,6 @@
 package io.kvorum.operator.crd;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Default;
 import io.fabric8.generator.annotation.Min;
@@ -102,10 +101,8 @@ public record KvorumOperationSpec(
           "What to rotate: Leaf (the members' certificates) or CertificateAuthority (the CA, and then all certificates that it has issued).")
           @Required Kind kind) {
     /** What is renewed. */
-    public enum Kind {
-      @JsonProperty("Leaf")
+    public enum Kind implements Api.Word {
       LEAF,
-      @JsonProperty("CertificateAuthority")
       CERTIFICATE_AUTHORITY
     }
   }

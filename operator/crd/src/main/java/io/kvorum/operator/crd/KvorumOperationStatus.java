@@ -1,7 +1,6 @@
 package io.kvorum.operator.crd;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Size;
 import io.soabase.recordbuilder.core.RecordBuilder;
@@ -45,17 +44,12 @@ public record KvorumOperationStatus(
   }
 
   /** Where it is in its life. */
-  public enum Phase {
-    @JsonProperty("Pending")
+  public enum Phase implements Api.Word {
     PENDING,
-    @JsonProperty("Running")
     RUNNING,
-    @JsonProperty("Succeeded")
     SUCCEEDED,
-    @JsonProperty("Failed")
     FAILED,
     /** A precondition did not hold and nothing was touched. */
-    @JsonProperty("Rejected")
     REJECTED;
 
     /** Nothing follows. */

@@ -1,7 +1,6 @@
 package io.kvorum.operator.crd;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Default;
 import io.fabric8.generator.annotation.Pattern;
@@ -119,20 +118,15 @@ public record KvorumUserSpec(
           Access access) {}
 
   /** What the user may do with keys. */
-  public enum Access {
-    @JsonProperty("Read")
+  public enum Access implements Api.Word {
     READ,
-    @JsonProperty("Write")
     WRITE,
-    @JsonProperty("ReadWrite")
     READ_WRITE
   }
 
   /** How the user proves who it is. */
-  public enum Authentication {
-    @JsonProperty("Password")
+  public enum Authentication implements Api.Word {
     PASSWORD,
-    @JsonProperty("Certificate")
     CERTIFICATE
   }
 

@@ -1,7 +1,6 @@
 package io.kvorum.operator.crd;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Default;
 import io.fabric8.generator.annotation.Max;
@@ -64,10 +63,8 @@ public record MaintenanceSpec(
   }
 
   /** What happens when the database reaches its quota. */
-  public enum OnQuotaExceeded {
-    @JsonProperty("Alert")
+  public enum OnQuotaExceeded implements Api.Word {
     ALERT,
-    @JsonProperty("CompactAndDefragment")
     COMPACT_AND_DEFRAGMENT
   }
 }

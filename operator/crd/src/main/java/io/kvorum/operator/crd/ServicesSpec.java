@@ -125,20 +125,15 @@ public record ServicesSpec(
   }
 
   /** Which members a node sends traffic to. */
-  public enum TrafficPolicy {
-    @JsonProperty("Cluster")
+  public enum TrafficPolicy implements Api.Word {
     CLUSTER,
-    @JsonProperty("Local")
     LOCAL
   }
 
   /** How many IP families a Service has. */
-  public enum IpFamilyPolicy {
-    @JsonProperty("SingleStack")
+  public enum IpFamilyPolicy implements Api.Word {
     SINGLE_STACK,
-    @JsonProperty("PreferDualStack")
     PREFER_DUAL_STACK,
-    @JsonProperty("RequireDualStack")
     REQUIRE_DUAL_STACK
   }
 

@@ -1,7 +1,6 @@
 package io.kvorum.operator.crd;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Pattern;
 
@@ -19,10 +18,8 @@ public record SpreadSpec(
         String rebalanceAfter) {
 
   /** A failure domain. */
-  public enum Domain {
-    @JsonProperty("Node")
+  public enum Domain implements Api.Word {
     NODE,
-    @JsonProperty("Zone")
     ZONE
   }
 }

@@ -1,7 +1,6 @@
 package io.kvorum.operator.crd;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Size;
 import io.soabase.recordbuilder.core.RecordBuilder;
@@ -57,16 +56,11 @@ public record StandbyStatus(
   }
 
   /** The states of the store's Standby service. */
-  public enum State {
-    @JsonProperty("None")
+  public enum State implements Api.Word {
     NONE,
-    @JsonProperty("Seeding")
     SEEDING,
-    @JsonProperty("Following")
     FOLLOWING,
-    @JsonProperty("Diverged")
     DIVERGED,
-    @JsonProperty("Promoted")
     PROMOTED;
 
     /** Whether the cluster is a standby in this state, and so refuses writes. */

@@ -1,7 +1,6 @@
 package io.kvorum.operator.crd;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Default;
 import io.fabric8.generator.annotation.Pattern;
@@ -58,10 +57,8 @@ public record StorageSpec(
   }
 
   /** Whether a volume outlives its owner. */
-  public enum Policy {
-    @JsonProperty("Retain")
+  public enum Policy implements Api.Word {
     RETAIN,
-    @JsonProperty("Delete")
     DELETE
   }
 }

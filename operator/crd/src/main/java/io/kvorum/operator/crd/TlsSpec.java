@@ -1,7 +1,6 @@
 package io.kvorum.operator.crd;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Default;
 import io.fabric8.generator.annotation.Pattern;
@@ -88,24 +87,17 @@ public record TlsSpec(
   }
 
   /** Where certificates come from. */
-  public enum Mode {
-    @JsonProperty("Disabled")
+  public enum Mode implements Api.Word {
     DISABLED,
-    @JsonProperty("Managed")
     MANAGED,
-    @JsonProperty("CertManager")
     CERT_MANAGER,
-    @JsonProperty("Secret")
     SECRET
   }
 
   /** Whether clients show a certificate. */
-  public enum ClientAuth {
-    @JsonProperty("None")
+  public enum ClientAuth implements Api.Word {
     NONE,
-    @JsonProperty("Optional")
     OPTIONAL,
-    @JsonProperty("Required")
     REQUIRED
   }
 }

@@ -1,7 +1,6 @@
 package io.kvorum.operator.crd;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Default;
 import io.fabric8.generator.annotation.Max;
@@ -58,20 +57,16 @@ public record UpdateSpec(
   }
 
   /** Who restarts members. */
-  public enum Strategy {
+  public enum Strategy implements Api.Word {
     /** The operator, one after the other. */
-    @JsonProperty("Rolling")
     ROLLING,
     /** The user, by deleting pods or by a KvorumOperation. */
-    @JsonProperty("Manual")
     MANUAL
   }
 
   /** What happens when only the leader is left to be restarted. */
-  public enum Leader {
-    @JsonProperty("TransferThenRestart")
+  public enum Leader implements Api.Word {
     TRANSFER_THEN_RESTART,
-    @JsonProperty("WaitForUser")
     WAIT_FOR_USER
   }
 }

@@ -1,8 +1,11 @@
 package io.kvorum.operator.crd;
 
 import com.fasterxml.jackson.annotation.JsonClassDescription;
+import com.fasterxml.jackson.databind.EnumNamingStrategies;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.annotation.JsonSerialize;
+import com.fasterxml.jackson.databind.node.TextNode;
 import io.fabric8.crd.generator.annotation.AdditionalPrinterColumn;
 import io.fabric8.crdv2.generator.CRDGenerator;
 import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceColumnDefinition;
@@ -153,12 +156,26 @@ final class CrdGeneration {
     if (path.startsWith("spec.")) {
       limitToReadable(path.substring(path.lastIndexOf('.') + 1), schema);
     }
+    // The generator lists the constants' Java names, whatever their naming strategy is.
+    if (schema.getEnum().stream().allMatch(value -> value.asText().matches("[A-Z_]+"))) {
+      schema.setEnum(
+          schema.getEnum().stream()
+              .map(
+                  value ->
+                      EnumNamingStrategies.UPPER_CAMEL_CASE.convertEnumToExternalName(
+                          value.asText()))
+              .sorted()
+              .<JsonNode>map(TextNode::valueOf)
+              .toList());
+    }
     if (schema.getXKubernetesValidations() != null) {
       schema.setXKubernetesValidations(
           schema.getXKubernetesValidations().stream().distinct().toList());
     }
     if (schema.getDescription() == null && explainedBy(path) != null) {
-      schema.setDescription("See kubectl explain " + explainedBy(path));
+      // Whole paths into the many label selectors would make the CRD too large.
+      schema.setDescription(
+          "See kubectl explain " + explainedBy(path).replaceFirst("(?<=Selector)[.]match.*", ""));
     }
     if (schema.getDescription() != null
         && schema.getDefault() != null

@@ -147,10 +147,6 @@ public final class ClusterEngine {
         .orElse("");
   }
 
-  private static KvorumClusterStatus status(KvorumCluster cluster) {
-    return cluster.known();
-  }
-
   private Outcome leaveAlone(Observation seen, String why) {
     KvorumClusterStatus status = StatusWriter.frozen(seen, why);
     runtime.writeStatus(KvorumResource.withStatus(seen.cluster(), status));
@@ -191,7 +187,7 @@ public final class ClusterEngine {
     // An end before the procedure is forgotten, a beginning after it is recorded: a crash between the two is then seen for what it is.
     writeOperations(seen, plan, true);
     List<Refusal> refusals = runtime.refusals();
-    KvorumClusterStatus status = RefusalConditions.with(refusals, reporter.apply(seen, plan), status(seen.cluster()), seen.at());
+    KvorumClusterStatus status = RefusalConditions.with(refusals, reporter.apply(seen, plan), seen.cluster().known(), seen.at());
     KvorumCluster written = runtime.writeStatus(KvorumResource.withStatus(seen.cluster(), status));
     progress.reached("status-written");
     writeOperations(seen, plan, false);

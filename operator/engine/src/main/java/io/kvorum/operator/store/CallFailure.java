@@ -51,6 +51,14 @@ final class CallFailure {
         + cause(status, HostNames.withoutPort(authority));
   }
 
+  /** Describes a failed action with the member's own error, if it has sent one. */
+  static String ofAction(Endpoint member, StatusRuntimeException failure) {
+    Status status = failure.getStatus();
+    boolean local = status.getCause() != null || status.getCode() == Status.Code.DEADLINE_EXCEEDED;
+    return member.member()
+        + (local ? " " + describe(member, failure) : ": " + status.getDescription());
+  }
+
   private static String cause(Status status, String host) {
     List<Throwable> causes =
         Stream.iterate(status.getCause(), Objects::nonNull, Throwable::getCause)
@@ -73,7 +81,7 @@ final class CallFailure {
     if (has(causes, ConnectException.class)) {
       return "connection refused";
     }
-    return root.isEmpty() ? status.getCode() + " " + detail(status.getDescription()) : root;
+    return root.isEmpty() ? "the call failed (" + detail(status.getDescription()) + ")" : root;
   }
 
   private static boolean has(List<Throwable> causes, Class<?> type) {
@@ -81,8 +89,7 @@ final class CallFailure {
   }
 
   private static String detail(String text) {
-    return text == null
-        ? ""
-        : Text.bytes(Text.shown(text.lines().findFirst().orElse("")), DETAIL_BYTES);
+    String line = text == null ? "" : text.lines().findFirst().orElse("");
+    return Text.bytes(Text.shown(line), DETAIL_BYTES);
   }
 }

@@ -383,7 +383,7 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
   }
 
   private static StoreException failure(Endpoint member, StatusRuntimeException e) {
-    return new StoreException(reason(e.getStatus()), member.member() + ": " + e.getStatus().getDescription());
+    return new StoreException(reason(e.getStatus()), CallFailure.ofAction(member, e));
   }
 
   private static StoreException.Reason reason(Status status) {

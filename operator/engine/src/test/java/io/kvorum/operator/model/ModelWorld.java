@@ -110,6 +110,9 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
   final Map<String, KvorumBackup> backups = new TreeMap<>();
   final List<DataReport> data = new ArrayList<>();
   final List<PlannedEvent> events = new ArrayList<>();
+
+  /** Whether a broken pod waits for its image instead of crashing. */
+  boolean imageMissing;
   final Map<String, String> configs = new HashMap<>();
   final Set<String> ordinals = new HashSet<>();
   /** The members whose PVC was retained when they were released. */
@@ -274,7 +277,7 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
     List<PodState> podStates = new ArrayList<>();
     pods.forEach((name, pod) -> podStates.add(new PodState(
         name, pod.uid, pod.created, pod.hash, pod.version, running(name) && (store.list.containsKey(name)), !pod.broken && !pod.rejectsFile && isUsable(claims.get(name)), pod.goneIn >= 0, pod.node,
-        pod.ended ? "Evicted" : pod.broken || pod.rejectsFile ? "CrashLoopBackOff" : "", 0, pod.serves, pod.ended, "", termination(name), 0, "")));
+        pod.ended ? "Evicted" : pod.broken && imageMissing ? "ImagePullBackOff" : pod.broken || pod.rejectsFile ? "CrashLoopBackOff" : "", 0, pod.serves, pod.ended, pod.broken && imageMissing ? "ImagePullBackOff" : "", termination(name), 0, "")));
     podStates.removeIf(pod -> !members.containsKey(pod.member()));
     List<ClaimState> claimStates = new ArrayList<>();
     claims.keySet().forEach(name -> claimStates.add(currentClaim(name).orElseThrow()));

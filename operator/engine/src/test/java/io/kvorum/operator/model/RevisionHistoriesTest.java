@@ -3,6 +3,7 @@ package io.kvorum.operator.model;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.KvorumClusterStatus.Phase;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -123,6 +124,78 @@ class RevisionHistoriesTest {
     run(60);
     assertThat(world.reachedByBadRevision()).isEmpty();
     assertThat(world.store.upVoters()).isEqualTo(3);
+  }
+
+  private long events(String reason) {
+    return world.events.stream().filter(event -> event.reason().text().equals(reason)).count();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 600", "3, 600", "3, 30"})
+  void aTrialWithoutItsImageEndsAndIsNotRepeated(int replicas, int deadlineSeconds) {
+    start(SEED, replicas);
+    history.spec("update", Map.of("progressDeadlineSeconds", deadlineSeconds));
+    world.imageMissing = true;
+    Runnable revert = history.breakTemplate();
+    String trial = awaitTrial();
+    await(() -> world.running(trial));
+    String pod = world.pods.get(trial).uid;
+    history.restartOperator();
+    run(400);
+
+    assertThat(world.pods.get(trial).uid).isEqualTo(pod);
+    assertThat(condition("RevisionProven").reason()).isEqualTo("TrialFailed");
+    assertThat(List.of(condition("RevisionProven"), condition("Ready"), condition("Progressing")))
+        .allSatisfy(
+            one ->
+                assertThat(one.message())
+                    .contains("ImagePullBackOff", "revert")
+                    .doesNotContain("force the", "force it"));
+    assertThat(events("TrialFailed")).isOne();
+    assertThat(events("RolloutCompleted")).isZero();
+    revert.run();
+    settle();
+  }
+
+  @Test
+  void aRestartRepeatsAFailedTrial() {
+    start(SEED, 3);
+    world.imageMissing = true;
+    history.breakTemplate();
+    String trial = awaitTrial();
+    await(() -> world.running(trial));
+    world.badTemplates.clear();
+    history.operation(Map.of("restart", Map.of("members", List.of(trial))));
+    settle();
+  }
+
+  @Test
+  void aSecondFaultDuringATrialWithoutItsImageHasItsEventsAndAsksForARevert() {
+    start(SEED, 3);
+    world.imageMissing = true;
+    history.breakTemplate();
+    String trial = awaitTrial();
+    world.pods.get(other(trial)).notReadyFor = 100;
+    await(() -> world.running(trial) && world.store.quorum());
+    run(5);
+
+    assertThat(List.of(events("QuorumLost"), events("TrialFailed"), events("QuorumRestored")))
+        .containsOnly(1L);
+    assertThat(condition("RevisionProven").message()).contains("revert").doesNotContain("force");
+  }
+
+  @Test
+  void thePhaseNamesNeitherAReplacementScalingNorRunningMembersHibernated() {
+    start(SEED, 3);
+    world.deleteClaim("c-1");
+    await(
+        () -> {
+          assertThat(world.cluster.known().phase()).isNotEqualTo(Phase.SCALING);
+          return !world.members.containsKey("c-1");
+        });
+    history.spec("hibernated", true);
+    await(() -> world.cluster.known().phase() == Phase.HIBERNATED);
+    assertThat(world.pods).isEmpty();
   }
 
   @Test

@@ -227,7 +227,7 @@ class TrustHistoriesTest {
     cluster.trust.writeUser();
     cluster.change(both(SECRET, OPTIONAL));
     cluster.passes(20);
-    assertThat(cluster.condition("CertificatesValid").message()).contains("TrustBoth", "ns/user");
+    assertThat(cluster.condition("CertificatesValid").message()).contains("step 1 of 3", "ns/user");
     cluster.world.tick(3600);
     cluster.settle();
   }

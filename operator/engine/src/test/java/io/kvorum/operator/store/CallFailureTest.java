@@ -40,6 +40,14 @@ class CallFailureTest {
   }
 
   @Test
+  void anActionThatTimesOutShowsNoTextOfGrpc() {
+    var late = Status.DEADLINE_EXCEEDED.withDescription("CallOptions deadline exceeded after 2s");
+    assertThat(CallFailure.ofAction(MEMBER, late.asRuntimeException()))
+        .contains("d-0", "timeout")
+        .doesNotContain("CallOptions");
+  }
+
+  @Test
   void otherCausesAreNamed() {
     assertThat(describe(new ConnectException("Connection refused: d-0/10.0.0.1:2379")))
         .endsWith("at port 2379: connection refused");

@@ -66,9 +66,9 @@ final class StatusText {
     return text.append(text.charAt(text.length() - 1) == '\n' ? "" : "\n").toString();
   }
 
-  /** Returns a line for each member that starts, restores or catches up. */
+  /** Returns a line about the members that start, restore or catch up, if there are any. */
   static List<String> progress(KvorumCluster cluster) {
-    return cluster.known().condition(MemberProgress.CONDITION).map(found -> List.of(found.message().split(MemberProgress.SEPARATOR))).orElse(List.of());
+    return cluster.known().condition(MemberProgress.CONDITION).map(found -> List.of(found.message())).orElse(List.of());
   }
 
   private static String standby(StandbyStatus standby) {
@@ -93,7 +93,7 @@ final class StatusText {
   }
 
   private static String doing(CurrentAction action) {
-    return word(action.type()) + (action.member().isEmpty() ? "" : " " + action.member()) + ", " + either(action.step(), "beginning") + ", since " + action.startedAt();
+    return word(action.type()) + (action.member().isEmpty() ? "" : " " + action.member()) + ", " + either(action.type() == CurrentAction.Type.ROTATE_CERTIFICATES ? "" : action.step(), "beginning") + ", since " + action.startedAt();
   }
 
   private static String members(List<KvorumClusterStatus.Member> members) {

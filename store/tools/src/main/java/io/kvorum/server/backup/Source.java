@@ -77,8 +77,8 @@ final class Source implements AutoCloseable {
   IOException failure(StatusRuntimeException failed) {
     Status status = failed.getStatus();
     String reason = responded ? TransportErrors.withCause(status) : TransportErrors.ofFirstCall(status, endpoint, "--");
-    if (status.getCode() == Status.Code.OUT_OF_RANGE && reason.startsWith(Handles.DELTA_GAP)) {
-      return new BackupException(Reason.DELTA_GAP, endpoint + ": " + reason.substring(Handles.DELTA_GAP.length()));
+    if (status.getCode() == Status.Code.OUT_OF_RANGE) {
+      return new BackupException(Reason.DELTA_GAP, endpoint + ": " + reason.replace(Handles.DELTA_GAP, ""));
     }
     if (REFUSED.contains(status.getCode())) {
       return new BackupException(Reason.FAILED, endpoint + ": " + reason);

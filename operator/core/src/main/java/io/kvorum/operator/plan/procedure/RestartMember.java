@@ -6,6 +6,7 @@ import io.kvorum.operator.crd.CurrentAction.Cause;
 import io.kvorum.operator.crd.CurrentAction.Type;
 import io.kvorum.operator.crd.CurrentActionBuilder;
 import io.kvorum.operator.crd.KvorumMemberStatus.Phase;
+import io.kvorum.operator.crd.KvorumMemberStatusBuilder;
 import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.PodState;
@@ -123,6 +124,10 @@ public final class RestartMember implements Procedure {
     }
     if (action.cause() != Cause.UNHEALTHY) {
       draft.phase(member.name(), Phase.RECREATING);
+    }
+    if (pod.lacksImage() && situation.updatedByRestart(member)) {
+      // The wait for another image must not count towards the member's replacement.
+      draft.member(member.name(), KvorumMemberStatusBuilder.builder(draft.member(member.name())).unhealthySince("").build());
     }
     draft.current(Steps.issue(at(action, STOP, situation)));
     draft.act(new Action.DeletePod(member.name(), pod.uid(), action.reason()));

@@ -68,11 +68,7 @@ final class Adoption implements Rung {
 
   private static void askUser(Situation situation, String message, Draft draft) {
     boolean reported =
-        situation
-            .status()
-            .condition("Progressing")
-            .filter(condition -> condition.reason().equals(Api.word(Reason.WAITING_FOR_USER)))
-            .isPresent();
+        situation.status().reason("Progressing").equals(Api.word(Reason.WAITING_FOR_USER));
     if (!reported) {
       draft.event(EventReason.EXISTING_DATA, "", message);
     }

@@ -1,7 +1,6 @@
 package io.kvorum.operator.plan.rung;
 
 import io.kvorum.operator.crd.Api;
-import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.Certificates;
@@ -12,7 +11,6 @@ import io.kvorum.operator.plan.Steps;
 import io.kvorum.operator.plan.procedure.Once;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Optional;
 
 /**
  * Starts the rotation of the operator's CA before it expires. The phases advance with the base
@@ -27,6 +25,9 @@ public final class CertificatePhases implements Rung {
 
   /** The reason of the condition CertificatesValid during a rotation. */
   public static final String IN_PROGRESS = "RotationInProgress";
+
+  /** The condition that exists only during a rotation, with the phase as its reason. */
+  public static final String ROTATING = "CertificatesRotating";
 
   private static final Duration POLL = Duration.ofSeconds(3);
 
@@ -61,20 +62,20 @@ public final class CertificatePhases implements Rung {
     if (phase != Phase.STABLE || !certificates.progress().waitingFor().isEmpty()) {
       draft.requeue(POLL);
     }
-    // A false condition does not record the phase.
-    Optional<Condition> before =
-        situation
-            .status()
-            .condition("CertificatesValid")
-            .filter(condition -> condition.status() == Condition.Status.TRUE);
-    if (phase == Phase.STABLE
-        && before.filter(condition -> condition.reason().equals(IN_PROGRESS)).isPresent()) {
-      draft.event(EventReason.CERTIFICATES_ROTATED, "", "all members use the new certificates");
-    } else if (phase != Phase.STABLE
-        && before
-            .filter(condition -> !condition.message().startsWith(Api.word(phase)))
-            .isPresent()) {
-      draft.event(EventReason.CERTIFICATES_ROTATING, "", "certificates: " + phase.name());
+    String before = situation.status().reason(ROTATING);
+    if (phase == Phase.STABLE && !before.isEmpty()) {
+      draft.event(EventReason.CERTIFICATES_ROTATED, "", describe(phase));
+    } else if (phase != Phase.STABLE && !before.equals(Api.word(phase))) {
+      draft.event(EventReason.CERTIFICATES_ROTATING, "", describe(phase));
     }
+  }
+
+  public static String describe(Phase phase) {
+    return switch (phase) {
+      case TRUST_BOTH -> "step 1 of 3: members and clients begin to trust the new CA";
+      case REISSUE_LEAVES -> "step 2 of 3: members and clients get new certificates";
+      case DROP_OLD -> "step 3 of 3: the old CA is removed";
+      case STABLE -> "all members use the new certificates";
+    };
   }
 }

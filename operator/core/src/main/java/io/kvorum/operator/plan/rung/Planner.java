@@ -88,6 +88,7 @@ public final class Planner {
     reportSpecCheck(situation, draft);
     reportCredentials(situation, draft);
     CertificatePhases.report(situation, draft);
+    QuorumLoss.report(situation, draft);
     DataComparison.found(situation, draft);
     return draft;
   }
@@ -131,8 +132,7 @@ public final class Planner {
 
   /** Emits one Event for each new reason of the condition CredentialsKept that needs attention. */
   private static void reportCredentials(Situation situation, Draft draft) {
-    String before =
-        situation.status().condition(CredentialsReport.TYPE).map(Condition::reason).orElse("");
+    String before = situation.status().reason(CredentialsReport.TYPE);
     situation
         .facts()
         .credentials()

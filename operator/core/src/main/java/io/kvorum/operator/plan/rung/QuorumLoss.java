@@ -78,16 +78,9 @@ public final class QuorumLoss implements Rung {
         waking ? Reason.WAKING : Reason.FROZEN,
         waking ? "starting the members"
             : kind == Kind.UNOBSERVABLE ? unobservable(situation) : "quorum is not available: " + kind.name().toLowerCase(Locale.ROOT));
-    situation.observation().trial().filter(trial -> !trial.forced()).ifPresent(trial -> draft.explain(trial.member().isEmpty()
-        ? "a change of the spec is held back, and the condition " + RevisionTrials.CONDITION + " says how to force it"
+    situation.observation().trial().filter(trial -> !trial.forced()).ifPresent(trial -> draft.explain(!trial.failure().isEmpty() ? trial.failure() : trial.member().isEmpty()
+        ? "a change of the spec is held back; revert it unless it is the remedy, for which the condition " + RevisionTrials.CONDITION + " says how to force it"
         : trial.member() + " tries a change of the spec, so correct or revert that change if the member does not start"));
-    // Said once, and not for the moment that an election takes.
-    Duration lost = situation.since(situation.status().memory().quorumLostSince());
-    boolean said = situation.status().condition("QuorumAvailable").map(condition -> condition.reason().equals("PermanentLoss")).orElse(false);
-    if (!waking && kind == Kind.PERMANENT && !said) {
-      draft.event(EventReason.QUORUM_LOST, "",
-          "a majority of the members has lost its data, writes have failed for " + lost.toSeconds() + " s; " + remedy(situation));
-    }
     Optional<MemberView> missing = missingPod(situation);
     Optional<MemberView> wrong = wrongPod(situation);
     if (missing.isPresent()) {
@@ -97,6 +90,23 @@ public final class QuorumLoss implements Rung {
       draft.act(new Action.DeletePod(wrong.get().name(), wrong.get().pod().orElseThrow().uid(), "TemplateChanged"));
     }
     return true;
+  }
+
+  /** Emits an Event when a loss begins and when it becomes permanent, also for a paused cluster. */
+  static void report(Situation situation, Draft draft) {
+    if (situation.quorumAvailable() || situation.clusterId() == 0 || situation.hibernating() || draft.memory().hibernated() || situation.recovering()
+        || situation.cluster().isMarkedForDeletion()) {
+      return;
+    }
+    Kind kind = kind(situation);
+    String before = situation.status().reason("QuorumAvailable");
+    if (kind == Kind.PERMANENT && !before.equals("PermanentLoss")) {
+      Duration lost = situation.since(situation.status().memory().quorumLostSince());
+      draft.event(EventReason.QUORUM_LOST, "",
+          "a majority of the members has lost its data, writes have failed for " + lost.toSeconds() + " s; " + remedy(situation));
+    } else if (kind != Kind.UNOBSERVABLE && List.of("LeaderAgreed", "Unobservable").contains(before)) {
+      draft.event(EventReason.QUORUM_LOST, "", "writes fail until a majority of the members serves and has a leader; follow the condition Ready if this lasts");
+    }
   }
 
   /** Says what the user can do about a permanent loss. */

@@ -3,6 +3,7 @@ package io.kvorum.operator.plan.rung;
 import io.kvorum.operator.crd.UpdateSpec;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.PodState;
+import io.kvorum.operator.observe.Trial;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Guard;
 import io.kvorum.operator.plan.Guard.Blocked;
@@ -45,6 +46,14 @@ public final class RollingUpdate implements Rung {
 
   @Override
   public boolean decide(Situation situation, Draft draft) {
+    String failure = situation.observation().trial().map(Trial::failure).orElse("");
+    if (!failure.isEmpty()) {
+      draft.progress(Reason.WAITING_FOR_USER, failure);
+      Optional<MemberView> stuck = situation.members().stream()
+          .filter(member -> situation.updatedByRestart(member) && member.pod().orElseThrow().lacksImage() && !member.unreachable()).findFirst();
+      stuck.ifPresent(member -> RestartMember.begin(situation, draft, member, Rollout.cause(member)));
+      return stuck.isPresent();
+    }
     List<MemberView> left = Rollout.left(situation);
     if (left.isEmpty() && !situation.facts().turn().isEmpty()) {
       draft.waits(new Blocked(GuardId.FLEET, situation.facts().turn()), "changing the image repository");

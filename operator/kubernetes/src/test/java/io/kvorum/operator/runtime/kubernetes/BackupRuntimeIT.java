@@ -72,7 +72,7 @@ class BackupRuntimeIT extends ApiServerFixture {
     return client.resources(KvorumBackup.class).inNamespace(namespace).withName(BACKUP).get();
   }
 
-  private static final class FreshBackups implements BackupCaches {
+  static final class FreshBackups implements BackupCaches {
     @Override
     public List<KvorumBackup> backups(String namespace) {
       return client.resources(KvorumBackup.class).inNamespace(namespace).list().getItems();
