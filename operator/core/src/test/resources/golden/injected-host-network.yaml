@@ -108,7 +108,7 @@ spec:
       seccompProfile:
         type: "RuntimeDefault"
     startupProbe:
-      failureThreshold: 120
+      failureThreshold: 600
       httpGet:
         path: "/livez"
         port: 2381

@@ -170,7 +170,7 @@ spec:
       seccompProfile:
         type: "RuntimeDefault"
     startupProbe:
-      failureThreshold: 120
+      failureThreshold: 600
       httpGet:
         path: "/livez"
         port: 2382

@@ -91,8 +91,8 @@ record Sidecar(
         .withPorts(port(CONTAINER, wish.port()), port(PROBE_PORT, probePort))
         .withResources(resources)
         .withSecurityContext(security)
-        // The application waits for this probe, so it must not depend on the cluster.
-        .withStartupProbe(probe(LIVE, 1, 5, 120))
+        // The application waits for this probe, so it must not depend on the cluster. Ten minutes at a request of 50m are 30 CPU seconds.
+        .withStartupProbe(probe(LIVE, 1, 5, 600))
         .withLivenessProbe(probe(LIVE, 10, 5, 6))
         // A pod that can go on with old data is not taken from its callers because the cluster is away.
         .withReadinessProbe(probe((survivesOutages() ? LIVE : "/readyz") + (hasHttpHooks() ? "?registered" : ""), 2, 3, 2))

@@ -1,6 +1,8 @@
 package io.kvorum.operator.store;
 
 import io.grpc.Channel;
+import io.grpc.ConnectivityState;
+import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.AbstractBlockingStub;
@@ -55,7 +57,7 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
   private static final Duration DEFRAGMENT_LIMIT = Duration.ofMinutes(10);
 
   /** Hashing a password takes seconds on a member that has just started and has little CPU. */
-  private static final Duration PASSWORD_LIMIT = Duration.ofSeconds(10);
+  static final Duration PASSWORD_LIMIT = Duration.ofSeconds(10);
   private static final String ROOT = "root";
 
   /** Refusals of a change of members that pass by themselves. */
@@ -265,7 +267,7 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
   private <S extends AbstractBlockingStub<S>, T> T call(Endpoint endpoint, Function<Channel, S> stub, Function<ConnectionLimits, Duration> timeout, Function<S, T> what) {
     StoreAccess now = access.get();
     Duration limit = timeout.apply(now.limits());
-    Channel channel = channels.to(endpoint, now);
+    ManagedChannel channel = channels.to(endpoint, now);
     AtomicReference<String> token = tokens.computeIfAbsent(endpoint.clientUrl(), url -> new AtomicReference<>(now.token().map(Credentials.Bearer::token).orElse(Login.NONE)));
     Supplier<S> prepared = () -> stub.apply(Headers.withToken(Requester.addTo(channel), token.get())).withDeadlineAfter(limit.toMillis(), TimeUnit.MILLISECONDS);
     try {
@@ -301,10 +303,12 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
    *
    * @return empty when the member is a learner, which logs nobody in but takes the tokens of voters
    */
-  private static Optional<LoginResult> logIn(Channel member, StoreAccess now) {
+  private static Optional<LoginResult> logIn(ManagedChannel member, StoreAccess now) {
+    // Only the hash gets more time. A member that is unreachable or has no leader must not hold up the reconcile.
+    Duration limit = now.limits().requestTimeout(member.getState(false) == ConnectivityState.READY ? PASSWORD_LIMIT : TIMEOUT);
     for (StoreAccess.Login login : now.logins()) {
       try {
-        return Optional.of(new LoginResult(Calls.join(Login.once(member, login.user(), login.password(), now.limits().requestTimeout(TIMEOUT).toNanos())), true));
+        return Optional.of(new LoginResult(Calls.join(Login.once(Headers.withLeader(member), login.user(), login.password(), limit.toNanos())), true));
       } catch (StatusRuntimeException e) {
         if (EtcdError.NOT_SUPPORTED_FOR_LEARNER.is(e.getStatus())) {
           return Optional.empty();

@@ -132,7 +132,7 @@ public final class GrpcUserAdmin implements UserAdmin {
   public void addUser(List<Endpoint> through, String user, String password) throws StoreException {
     UserAddOptions options = UserAddOptions.newBuilder().setNoPassword(password.isEmpty()).build();
     AuthUserAddRequest request = AuthUserAddRequest.newBuilder().setName(user).setPassword(password).setOptions(options).build();
-    done(EtcdError.USER_NAME_ALREADY_EXISTS, through, stub -> stub.userAdd(request));
+    store.writeUnlessDone(EtcdError.USER_NAME_ALREADY_EXISTS, through, endpoint -> hashing(endpoint, stub -> stub.userAdd(request)));
   }
 
   @Override
@@ -154,7 +154,7 @@ public final class GrpcUserAdmin implements UserAdmin {
         through,
         endpoint -> {
           try {
-            return !call(endpoint, stub -> stub.authenticate(request)).getToken().isEmpty();
+            return !hashing(endpoint, stub -> stub.authenticate(request)).getToken().isEmpty();
           } catch (StatusRuntimeException e) {
             if (EtcdError.AUTHENTICATION_FAILED.is(e.getStatus()) || EtcdError.NO_PASSWORD_USER.is(e.getStatus())) {
               return false;
@@ -167,7 +167,7 @@ public final class GrpcUserAdmin implements UserAdmin {
   @Override
   public void changePassword(List<Endpoint> through, String user, String password) throws StoreException {
     AuthUserChangePasswordRequest request = AuthUserChangePasswordRequest.newBuilder().setName(user).setPassword(password).build();
-    store.write(through, endpoint -> call(endpoint, stub -> stub.userChangePassword(request)));
+    store.write(through, endpoint -> hashing(endpoint, stub -> stub.userChangePassword(request)));
   }
 
   @Override
@@ -188,5 +188,9 @@ public final class GrpcUserAdmin implements UserAdmin {
 
   private <T> T call(Endpoint endpoint, Function<AuthBlockingStub, T> what) {
     return store.call(endpoint, AuthGrpc::newBlockingStub, what);
+  }
+
+  private <T> T hashing(Endpoint endpoint, Function<AuthBlockingStub, T> what) {
+    return store.call(endpoint, AuthGrpc::newBlockingStub, GrpcStoreAdmin.PASSWORD_LIMIT, what);
   }
 }

@@ -12,13 +12,13 @@ import java.util.Map;
  */
 public interface StoreAdmin {
 
-  /** Bound of one call. */
+  /** Bound of one call. A login, and any other call that hashes a password, has ten seconds. */
   Duration TIMEOUT = Duration.ofSeconds(2);
 
   /** Where a member is reached. */
   record Endpoint(String member, String clientUrl) {}
 
-  /** Asks all members at the same time, and one linearizable member list and the alarms of whichever answers first; takes at most five seconds. Never throws. */
+  /** Asks all members at the same time, and one linearizable member list and the alarms of whichever answers first; takes at most five seconds without a login. Never throws. */
   StoreState observe(List<Endpoint> members);
 
   /** Asks members for their progress. Both maps are by member name, and the first has the URLs of their metrics ports. */

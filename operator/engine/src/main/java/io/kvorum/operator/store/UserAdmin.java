@@ -7,8 +7,8 @@ import io.kvorum.operator.workload.Users;
 import java.util.List;
 
 /**
- * Users, roles and quotas in the store. Each call asks at most three members, each for {@link StoreAdmin#TIMEOUT}, and is done already when it is repeated. No
- * password is in any error's text.
+ * Users, roles and quotas in the store. Each call asks at most three members, each for {@link StoreAdmin#TIMEOUT} or ten seconds with a password,
+ * and is done already when it is repeated. No password is in any error's text.
  */
 public interface UserAdmin extends QuotaAdmin {
 

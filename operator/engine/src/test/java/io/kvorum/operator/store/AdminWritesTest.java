@@ -3,6 +3,7 @@ package io.kvorum.operator.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grpc.Context;
 import io.grpc.Grpc;
 import io.grpc.HandlerRegistry;
 import io.grpc.InsecureServerCredentials;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -27,6 +29,7 @@ import org.junit.jupiter.api.Test;
 class AdminWritesTest {
   private final List<Server> servers = new ArrayList<>();
   private final List<String> writes = new CopyOnWriteArrayList<>();
+  private final List<String> longDeadlines = new CopyOnWriteArrayList<>();
   private final GrpcStoreAdmin admin =
       new GrpcStoreAdmin(
           () -> new StoreAccess(Optional.empty(), Optional.empty()), Clock.systemUTC());
@@ -59,6 +62,17 @@ class AdminWritesTest {
     assertThat(writes).containsExactly("b UserChangePassword");
   }
 
+  @Test
+  void aCallThatHashesAPasswordHasMoreTimeThanOthers() throws Exception {
+    List<Endpoint> members = List.of(member("a", ""));
+    users.addUser(members, "u", "p");
+    users.changePassword(members, "u", "p");
+    users.accepts(members, "u", "p");
+    users.removeUser(members, "u");
+
+    assertThat(longDeadlines).containsExactly("UserAdd", "UserChangePassword", "Authenticate");
+  }
+
   private Endpoint member(String name, String failingMethods) throws IOException {
     HandlerRegistry everyMethod =
         new HandlerRegistry() {
@@ -72,6 +86,10 @@ class AdminWritesTest {
                     (_, response) -> {
                       if (!method.equals("MemberList")) {
                         writes.add(name + " " + method);
+                      }
+                      if (Context.current().getDeadline().timeRemaining(TimeUnit.SECONDS)
+                          > StoreAdmin.TIMEOUT.toSeconds()) {
+                        longDeadlines.add(method);
                       }
                       if (method.matches(failingMethods)) {
                         response.onError(EtcdError.TIMED_OUT.exception());

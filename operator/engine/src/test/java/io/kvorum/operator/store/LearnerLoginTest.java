@@ -26,6 +26,7 @@ import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -37,6 +38,7 @@ class LearnerLoginTest {
   private final List<Server> servers = new ArrayList<>();
 
   private volatile boolean leaderless;
+  private volatile long hashSeconds;
 
   @AfterEach
   void stop() {
@@ -92,6 +94,12 @@ class LearnerLoginTest {
     }
   }
 
+  @Test
+  void a_member_with_little_cpu_has_time_to_hash_the_password() throws Exception {
+    hashSeconds = 3;
+    a_client_certificate_of_another_user_leads_to_a_login();
+  }
+
   private Endpoint member(String name, boolean learner) throws Exception {
     return member(name, learner, Status.INVALID_ARGUMENT.withDescription("etcdserver: user name is empty").asRuntimeException());
   }
@@ -103,6 +111,10 @@ class LearnerLoginTest {
           public void authenticate(AuthenticateRequest request, StreamObserver<AuthenticateResponse> observer) {
             if (learner) {
               observer.onError(Status.UNAVAILABLE.withDescription("etcdserver: rpc not supported for learner").asRuntimeException());
+              return;
+            }
+            if (Context.current().getDeadline().timeRemaining(TimeUnit.SECONDS) < hashSeconds) {
+              observer.onError(Status.DEADLINE_EXCEEDED.asRuntimeException());
               return;
             }
             if (leaderless) {
