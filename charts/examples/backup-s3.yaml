@@ -24,6 +24,8 @@ spec:
   version: 0.6.0
   storage:
     size: 8Gi
+  autoCompaction:
+    retention: 1h
   auth:
     enabled: true
   backup:

@@ -13,6 +13,8 @@ spec:
     retention:
       whenDeleted: Delete
   quotaBytes: 536870912 # half of the volume
+  autoCompaction:
+    retention: 1h
   tls:
     client:
       mode: Disabled

@@ -82,6 +82,17 @@
         for: "10m"
         labels:
           severity: "critical"
+      - alert: "KvorumHistoryNotCompacted"
+        annotations:
+          summary: "Nothing has compacted kv for a day, and it will reach its quota\
+            \ within two weeks. Set or shorten spec.autoCompaction."
+        expr: "predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes{namespace=\"\
+          shop\",service=\"kv-metrics\"}[1d], 14 * 86400) > etcd_server_quota_backend_bytes{namespace=\"\
+          shop\",service=\"kv-metrics\"} and changes(etcd_debugging_mvcc_compact_revision{namespace=\"\
+          shop\",service=\"kv-metrics\"}[1d]) == 0"
+        for: "12h"
+        labels:
+          severity: "warning"
       - alert: "KvorumSlowLog"
         annotations:
           summary: "An fsync of the Raft log (WAL) of kv takes more than half a second."

@@ -53,6 +53,11 @@ public final class Monitoring {
                 "etcd_mvcc_db_total_size_in_bytes" + jobs + " / etcd_server_quota_backend_bytes" + jobs + " > 0.9", "10m", "critical",
                 "The database of " + name + " has nearly reached its quota."),
             alert(
+                "KvorumHistoryNotCompacted",
+                "predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes" + jobs + "[1d], 14 * 86400) > etcd_server_quota_backend_bytes" + jobs
+                    + " and changes(etcd_debugging_mvcc_compact_revision" + jobs + "[1d]) == 0",
+                "12h", "warning", "Nothing has compacted " + name + " for a day, and it will reach its quota within two weeks. Set or shorten spec.autoCompaction."),
+            alert(
                 "KvorumSlowLog", "histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket" + jobs + "[5m])) > 0.5", "10m", "warning",
                 "An fsync of the Raft log (WAL) of " + name + " takes more than half a second."),
             alert(

@@ -58,6 +58,7 @@ public enum EventReason {
   MEMBER_VOLUME_FULL(true),
   VOLUME_NEARLY_FULL(true),
   DISK_NEARLY_FULL(true),
+  HISTORY_NOT_COMPACTED(true),
   NO_SPACE_ALARM(true),
   MEMORY_QUOTA_EXCEEDED(true),
   RESIZE_FAILED(true),

@@ -134,7 +134,7 @@ public record StoreState(
    * @param compacted it holds no history that a compaction could remove
    * @param heapFull it refuses puts, because its keys and leases fill their share of the heap
    */
-  public record Capacity(long totalBytes, long freeBytes, long reserveBytes, boolean compacted, boolean heapFull, boolean exhausted) {
+  public record Capacity(long totalBytes, long freeBytes, long reserveBytes, boolean compacted, boolean heapFull, boolean exhausted, long compactRevision) {
     /** The free space above the reserve; negative when the reserve is in use. */
     public long headroomBytes() {
       return freeBytes - reserveBytes;

@@ -91,6 +91,7 @@ public final class HealthEvents {
           case MEMBER_VOLUME_FULL -> Optional.of(EventReason.MEMBER_VOLUME_FULL);
           case VOLUME_NEARLY_FULL -> Optional.of(EventReason.VOLUME_NEARLY_FULL);
           case DISK_NEARLY_FULL -> Optional.of(EventReason.DISK_NEARLY_FULL);
+          case HISTORY_NOT_COMPACTED -> Optional.of(EventReason.HISTORY_NOT_COMPACTED);
           case VOLUME_RELIEVED, ENOUGH_SPACE -> Optional.empty();
         };
     warning.ifPresent(reason -> draft.event(reason, "", now.message()));

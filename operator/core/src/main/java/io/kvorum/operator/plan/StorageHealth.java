@@ -23,6 +23,9 @@ public record StorageHealth(State state, String message) {
   /** The warning ends only at this share, because WAL files come and go. */
   private static final int RECOVERED_PERCENT = 15;
 
+  /** So many revisions are a long history even after a restore, which skips a billion of them. */
+  private static final long LONG_HISTORY = 1_000_000;
+
   /** The states, worst first. */
   public enum State {
     VOLUME_FULL,
@@ -38,6 +41,7 @@ public record StorageHealth(State state, String message) {
     VOLUME_NEARLY_FULL,
     /** The database is near its quota. */
     DISK_NEARLY_FULL,
+    HISTORY_NOT_COMPACTED,
     ENOUGH_SPACE;
 
     /** Returns the reason of the condition. */
@@ -163,12 +167,38 @@ public record StorageHealth(State state, String message) {
       return new StorageHealth(
           State.VOLUME_NEARLY_FULL, volumes(tight, "nearly full") + "; " + enlarge(situation));
     }
+    if (!nearQuota(situation) && historyOnlyGrows(situation)) {
+      return new StorageHealth(
+          State.HISTORY_NOT_COMPACTED,
+          "the database uses half of its space, and nothing compacts its history, so it will fill"
+              + " up; set spec.autoCompaction, for example to {retention: 1h}");
+    }
     return nearQuota(situation)
         ? new StorageHealth(
             State.DISK_NEARLY_FULL,
             "the database uses more than 90 % of its quota; raise spec.quotaBytes, or delete keys"
                 + " and compact")
         : new StorageHealth(State.ENOUGH_SPACE, "");
+  }
+
+  /** A client such as kube-apiserver may compact, which shows in the compacted revision. */
+  private static boolean historyOnlyGrows(Situation situation) {
+    var automatic = situation.spec().autoCompaction();
+    if ((automatic != null && !automatic.retention().matches("0+[a-z]*"))
+        || situation.spec().maintenance().compaction() != null
+        || StandbyFacts.readOnly(situation)) {
+      return false;
+    }
+    for (MemberAnswer answer : answers(situation, _ -> true)) {
+      Capacity disk = answer.capacity().orElseThrow();
+      long space =
+          Math.min(situation.spec().effectiveQuota(), disk.totalBytes() - disk.reserveBytes());
+      long kept = answer.revision() - disk.compactRevision();
+      if (answer.inUseBytes() > space / 2 && kept > Math.min(answer.revision() / 2, LONG_HISTORY)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** A large disk that members share with others has enough room while a whole quota fits. */

@@ -28,7 +28,7 @@ class FullVolumeTest {
     for (int i = 0; i < 3; i++) {
       Capacity room =
           new Capacity(
-              1024 * MIB, (i == 1 ? mebibytes : 900) * MIB, 72 * MIB, compacted, false, false);
+              1024 * MIB, (i == 1 ? mebibytes : 900) * MIB, 72 * MIB, compacted, false, false, 0);
       scene.answer(i, answer -> Change.capacity(answer, room));
     }
   }
@@ -82,7 +82,7 @@ class FullVolumeTest {
             "kvorum: this member has stopped replicating, because it has no disk space: 30 MiB are"
                 + " free");
     scene.dead(1, "").member(1).answer =
-        Change.capacity(full, new Capacity(1024 * MIB, 30 * MIB, 72 * MIB, false, false, true));
+        Change.capacity(full, new Capacity(1024 * MIB, 30 * MIB, 72 * MIB, false, false, true, 0));
 
     assertThat(condition("Ready").message())
         .isEqualTo(
@@ -118,7 +118,7 @@ class FullVolumeTest {
         0,
         answer ->
             Change.capacity(
-                answer, new Capacity(1L << 40, 10L << 30, 264 * MIB, false, false, false)));
+                answer, new Capacity(1L << 40, 10L << 30, 264 * MIB, false, false, false, 0)));
     assertThat(condition("StorageHealthy").reason()).isEqualTo("EnoughSpace");
   }
 
@@ -193,7 +193,7 @@ class FullVolumeTest {
         2,
         answer ->
             Change.capacity(
-                answer, new Capacity(1024 * MIB, 900 * MIB, 72 * MIB, false, true, false)));
+                answer, new Capacity(1024 * MIB, 900 * MIB, 72 * MIB, false, true, false, 0)));
     assertRefusesWrites("MemoryQuotaExceeded");
     assertThat(pass()).containsExactly(EventReason.MEMORY_QUOTA_EXCEEDED);
     assertThat(pass()).isEmpty();
@@ -208,5 +208,32 @@ class FullVolumeTest {
   @Test
   void aSizeIsRoundedAsTheConsoleRoundsIt() {
     assertThat(Sizes.text(113_500)).isEqualTo("111Ki");
+  }
+
+  @Test
+  void aHistoryThatNobodyCompactsIsReportedOnceAtHalfOfTheSpace() {
+    free(400, false);
+    assertThat(condition("StorageHealthy").reason()).isEqualTo("EnoughSpace");
+
+    scene.answer(0, answer -> Change.sizes(answer, 500 * MIB, 500 * MIB));
+    free(400, false);
+    assertThat(pass()).extracting(EventReason::text).containsExactly("HistoryNotCompacted");
+    assertThat(pass()).isEmpty();
+    assertThat(condition("StorageHealthy").message()).contains("spec.autoCompaction");
+    assertThat(condition("Ready").status()).isEqualTo(Condition.Status.TRUE);
+
+    scene.spec("autoCompaction", Map.of("retention", "0"));
+    assertThat(condition("StorageHealthy").reason()).isEqualTo("HistoryNotCompacted");
+    scene.spec("autoCompaction", Map.of("retention", "1h"));
+    assertThat(condition("StorageHealthy").reason()).isEqualTo("EnoughSpace");
+  }
+
+  @Test
+  void aClusterThatAClientCompactsGetsNoWarning() {
+    Capacity compacted = new Capacity(1024 * MIB, 400 * MIB, 72 * MIB, false, false, false, 3900);
+    scene.answer(
+        0, answer -> Change.capacity(Change.sizes(answer, 500 * MIB, 500 * MIB), compacted));
+
+    assertThat(condition("StorageHealthy").reason()).isEqualTo("EnoughSpace");
   }
 }

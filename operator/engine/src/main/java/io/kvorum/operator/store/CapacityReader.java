@@ -32,6 +32,7 @@ final class CapacityReader {
             heapQuota > 0 && sizes.getHeapData() >= heapQuota,
             sizes.hasSpaceExhausted()
                 ? sizes.getSpaceExhausted()
-                : errors.stream().anyMatch(error -> error.contains(FORMER_SHORTAGE))));
+                : errors.stream().anyMatch(error -> error.contains(FORMER_SHORTAGE)),
+            member.getCompactRevision()));
   }
 }

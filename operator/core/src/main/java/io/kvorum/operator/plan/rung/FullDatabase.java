@@ -44,6 +44,7 @@ public final class FullDatabase implements Rung {
           MEMBER_VOLUME_FULL,
           VOLUME_NEARLY_FULL,
           DISK_NEARLY_FULL,
+          HISTORY_NOT_COMPACTED,
           ENOUGH_SPACE ->
           false;
     };
