@@ -18,13 +18,8 @@ spec:
   resources:
     requests: {cpu: "1", memory: 4Gi}
     limits: {memory: 4Gi}
-  podTemplate:
-    topologySpreadConstraints:
-    - topologyKey: topology.kubernetes.io/zone
-      maxSkew: 1
-      whenUnsatisfiable: DoNotSchedule
-      labelSelector:
-        matchLabels: {kvorum.io/cluster: orders}
+  spread:
+    require: Zone # The third member stays Pending until a third zone has a node.
   leader:
     preferredZones: [eu-1a]
   update:

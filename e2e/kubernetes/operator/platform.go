@@ -130,7 +130,7 @@ func (d deployed) evict(pod string) error {
 	return err
 }
 
-// autoscaler takes the cluster autoscaler's steps for the leader's node: it reads the annotation, taints the node and evicts the pod.
+// autoscaler taints the leader's node and evicts its pod although no node is free, as Karpenter may. Without its taint, the node stands for a new one.
 func autoscaler(w *world) error {
 	d := deployed{w, "autoscaled", "kv"}
 	if err := w.networkVolumes("network"); err != nil {
@@ -148,7 +148,7 @@ func autoscaler(w *world) error {
 	const taint = "ToBeDeletedByClusterAutoscaler:NoSchedule"
 	defer w.ctl("taint", "node", node, taint+"-")
 	err = d.underSteadyWrites("evict", 1,
-		func() error { return d.awaitSafeToEvict("true") },
+		func() error { return d.awaitSafeToEvict("false") },
 		func() error { return w.tool("kubectl", "taint", "node", node, taint) },
 		func() error {
 			return await("the leadership has left "+node, time.Minute, func() error {
@@ -165,13 +165,20 @@ func autoscaler(w *world) error {
 			}
 			return d.awaitSafeToEvict("false")
 		},
-		func() error { return d.awaitSafeToEvict("true") },
+		func() error {
+			return await(leader+" waits for a node of its own", 2*time.Minute, func() error {
+				pods, err := d.pods()
+				if _, reason := pods[leader].condition("PodScheduled"); err != nil || reason != "Unschedulable" {
+					return fmt.Errorf("it is on %q: %v", pods[leader].text("spec", "nodeName"), err)
+				}
+				return nil
+			})
+		},
+		func() error { return w.tool("kubectl", "taint", "node", node, taint+"-") },
+		func() error { return d.awaitNodes("the member has a node again", 3, 2*time.Minute) },
 		func() error { return kept.survives("evicted") })
 	if err != nil {
 		return err
-	}
-	if pods, err := d.pods(); err != nil || pods[leader].text("spec", "nodeName") == node {
-		return fmt.Errorf("%s has not left %s: %v", leader, node, err)
 	}
 	return w.tool("kubectl", "delete", "namespace", d.namespace, "--wait=false")
 }

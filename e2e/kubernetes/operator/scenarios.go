@@ -151,7 +151,7 @@ var scenarios = []scenario{
 	{name: "unproven-change", nodes: 3, run: unprovenChange, needs: "install-operator", alone: true,
 		shows: "A mistyped version, a reloadable option and impossible resources each stay with one member under load, also without the record. A change is forced."},
 	{name: "autoscaler", nodes: 3, run: autoscaler, needs: "install-operator", alone: true,
-		shows: "A member moves off a tainted node under load, and a second eviction is refused. kubectl imitates the cluster autoscaler."},
+		shows: "An evicted member waits for a node of its own under load, and a second eviction is refused. kubectl imitates the cluster autoscaler."},
 	{name: "spread-by-restart", nodes: 3, run: spreadByRestart, needs: "install-operator", alone: true,
 		shows: "Without zone labels, a rolling update and a deleted pod keep the spread under load. A drained member returns to its node by a restart."},
 	{name: "spread-by-replacement", nodes: 3, run: spreadByReplacement, needs: "install-operator", alone: true,

@@ -50,7 +50,9 @@ func spreadByRestart(w *world) error {
 			func() error { return d.awaitNodes("the drained member runs beside another", 2, 3*time.Minute) },
 			step("uncordon", node),
 			func() error { return d.awaitMessage("Rebalancing", "is never") },
-			func() error { return d.rebalanceAfter("10s") },
+			func() error { return d.awaitSafeToEvict("true") },
+			// The field wins over the annotation.
+			func() error { return d.patch(`{"spread": {"rebalanceAfter": "10s"}}`) },
 			func() error { return d.awaitNodes("a member has returned", 3, 3*time.Minute) },
 			func() error { return kept.survives("moved by a restart") })
 	})

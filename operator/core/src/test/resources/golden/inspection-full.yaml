@@ -3,6 +3,8 @@ apiVersion: "v1"
 kind: "Pod"
 metadata:
   annotations:
+    cluster-autoscaler.kubernetes.io/safe-to-evict: "false"
+    karpenter.sh/do-not-disrupt: "true"
     kvorum.io/template-hash: "4e2c21d87ae79f36"
     note: "hello"
   labels:

@@ -3,6 +3,8 @@ apiVersion: "v1"
 kind: "Pod"
 metadata:
   annotations:
+    cluster-autoscaler.kubernetes.io/safe-to-evict: "false"
+    karpenter.sh/do-not-disrupt: "true"
     kvorum.io/template-hash: "0227e937a8f0a574"
   labels:
     kvorum.io/inspection: "kv"

@@ -21,11 +21,15 @@ spec:
   backoffLimit: 0
   template:
     metadata:
+      annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict: "false"
+        karpenter.sh/do-not-disrupt: "true"
       labels:
         app.kubernetes.io/instance: "kv"
         app.kubernetes.io/managed-by: "kvorum-operator"
         app.kubernetes.io/name: "kvorum-backup"
         kvorum.io/backup: "nightly-1"
+        kvorum.io/backup-claim: "backups"
         kvorum.io/backup-job: "backup"
     spec:
       automountServiceAccountToken: false

@@ -21,6 +21,9 @@ spec:
   backoffLimit: 0
   template:
     metadata:
+      annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict: "false"
+        karpenter.sh/do-not-disrupt: "true"
       labels:
         app.kubernetes.io/instance: "kv"
         app.kubernetes.io/managed-by: "kvorum-operator"

@@ -6,7 +6,6 @@ import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.ContainerBuilder;
 import io.fabric8.kubernetes.api.model.EnvVar;
 import io.fabric8.kubernetes.api.model.OwnerReference;
-import io.fabric8.kubernetes.api.model.PodSpecBuilder;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.api.model.ResourceRequirements;
 import io.fabric8.kubernetes.api.model.ResourceRequirementsBuilder;
@@ -72,6 +71,9 @@ public final class BackupJob {
 
   private static final Quantity CPU = new Quantity("100m");
 
+  /** An evicted command would have to begin again. */
+  static final Map<String, String> NO_CONSOLIDATION = Map.of("karpenter.sh/do-not-disrupt", "true", "cluster-autoscaler.kubernetes.io/safe-to-evict", "false");
+
   private BackupJob() {}
 
   /**
@@ -90,6 +92,15 @@ public final class BackupJob {
     return new JobBuilder(job).editSpec().editTemplate().editSpec().editFirstContainer()
         .addNewEnv().withName("KVORUM_ALLOW_SHARED_REPOSITORY").withValue("true").endEnv()
         .endContainer().endSpec().endTemplate().endSpec().build();
+  }
+
+  /** Keeps the Job on the node where its backup PVC is in use. The scheduler lets the first such pod run anywhere, because it matches its own affinity. */
+  public static Job besideOtherUsers(Job job, BackupStorage storage) {
+    return job.edit().editSpec().editTemplate().editSpec().editOrNewAffinity().withNewPodAffinity()
+        .addNewRequiredDuringSchedulingIgnoredDuringExecution()
+        .withTopologyKey(Spread.HOST).withNewLabelSelector().withMatchLabels(storage.podLabels()).endLabelSelector()
+        .endRequiredDuringSchedulingIgnoredDuringExecution()
+        .endPodAffinity().endAffinity().endSpec().endTemplate().endSpec().build();
   }
 
   /** Lists the backups of a repository. It also prints the list, because a termination message holds only a few entries. */
@@ -198,24 +209,17 @@ public final class BackupJob {
         .withLabels(UserMetadata.merge(template.labels(), UserMetadata.merge(extra.labels(), labels)))
         .addToLabels(run.storage().podLabels())
         .withAnnotations(template.annotations())
+        .addToAnnotations(NO_CONSOLIDATION)
         .addToAnnotations(UserMetadata.merge(extra.annotations(), Map.of()))
         .endMetadata()
         .withSpec(
-            new PodSpecBuilder()
+            MemberPod.common(cluster.getSpec(), defaults)
                 .withRestartPolicy("Never")
-                .withAutomountServiceAccountToken(false)
                 .withServiceAccountName(serviceAccount(cluster.getSpec()))
-                .withEnableServiceLinks(false)
-                .withImagePullSecrets(Images.pullSecrets(cluster.getSpec().image(), defaults))
-                .withSecurityContext(PodSecurity.pod(template.securityContext(), defaults))
                 .withContainers(container(cluster, defaults, run, work, arguments, mounts))
                 .withVolumes(volumes)
-                .withNodeSelector(Images.nodes(template.nodeSelector(), defaults))
-                .addToNodeSelector(template.nodeSelector())
-                .withTolerations(template.tolerations())
                 .withTerminationGracePeriodSeconds(template.terminationGracePeriodSeconds())
                 .withAffinity(nodes(template.affinity()))
-                .withPriorityClassName(template.priorityClassName().isEmpty() ? null : template.priorityClassName())
                 .build())
         .endTemplate()
         .endSpec()

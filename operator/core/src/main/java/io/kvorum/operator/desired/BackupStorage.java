@@ -113,8 +113,11 @@ public record BackupStorage(Destination destination, String encryptionKeySecretR
     return !text.isEmpty();
   }
 
-  /** Azure's webhook gives a workload identity only to pods that ask for it with a label. */
+  /** The pods that mount a PVC find each other by a label. Azure's webhook gives a workload identity only to pods that ask for it with a label. */
   Map<String, String> podLabels() {
+    if (destination.pvc() != null) {
+      return Map.of(Names.BACKUP_CLAIM, Names.label(destination.pvc().claimName()));
+    }
     return destination.azure() != null && !named(destination.credentialsSecretRef()) ? Map.of("azure.workload.identity/use", "true") : Map.of();
   }
 

@@ -96,18 +96,14 @@ public final class MemberPod {
         .withOwnerReferences(owner)
         .endMetadata()
         .withSpec(
-            new PodSpecBuilder()
+            common(spec, defaults)
                 .withHostname(name)
                 .withSubdomain(Names.peerService(cluster.getMetadata().getName()))
                 // Started once only when it forces a new cluster: a second time would throw away members that have joined since.
                 .withRestartPolicy(start.beginning().mode() == StartMode.FORCE_NEW_CLUSTER ? "Never" : "Always")
                 .withTerminationGracePeriodSeconds(
                     spec.podTemplate().terminationGracePeriodSeconds() == null ? GRACE_SECONDS : spec.podTemplate().terminationGracePeriodSeconds())
-                .withAutomountServiceAccountToken(false)
                 .withServiceAccountName(start.restore().map(one -> BackupJob.serviceAccount(spec)).orElse(null))
-                .withEnableServiceLinks(false)
-                .withImagePullSecrets(Images.pullSecrets(spec.image(), defaults))
-                .withSecurityContext(PodSecurity.pod(spec.podTemplate().securityContext(), defaults))
                 .withInitContainers(start.restore().map(one -> restore(cluster, member, defaults, start.beginning(), one)).stream().toList())
                 .withContainers(AuthAtStart.container(cluster, name, container(cluster, defaults)))
                 .withVolumes(volumes(spec.tls(), name, member.getSpec().volumeClaimName()))
@@ -115,14 +111,29 @@ public final class MemberPod {
                 .addAllToVolumes(AuthAtStart.volumes(cluster))
                 .addAllToVolumes(StandbySource.volumes(spec))
                 .withAffinity(spec.podTemplate().affinity())
-                .withNodeSelector(Images.nodes(spec.podTemplate().nodeSelector(), defaults))
-                .addToNodeSelector(spec.podTemplate().nodeSelector())
-                .withTolerations(spec.podTemplate().tolerations())
                 .withTopologySpreadConstraints(Spread.constraints(cluster, start.spreadHosts()))
-                .withPriorityClassName(spec.podTemplate().priorityClassName().isEmpty() ? null : spec.podTemplate().priorityClassName())
                 .build())
         .build();
     return SpecMetadata.ofPods(cluster).addTo(pod);
+  }
+
+  /** Returns what the pods of members, inspections and Jobs have in common. */
+  static PodSpecBuilder common(KvorumClusterSpec spec, Defaults defaults) {
+    return new PodSpecBuilder()
+        .withAutomountServiceAccountToken(false)
+        .withEnableServiceLinks(false)
+        .withImagePullSecrets(Images.pullSecrets(spec.image(), defaults))
+        .withSecurityContext(PodSecurity.pod(spec.podTemplate().securityContext(), defaults))
+        .withNodeSelector(Images.nodes(spec.podTemplate().nodeSelector(), defaults))
+        .addToNodeSelector(spec.podTemplate().nodeSelector())
+        .withTolerations(spec.podTemplate().tolerations())
+        .withPriorityClassName(orNull(spec.podTemplate().priorityClassName()))
+        .withSchedulerName(orNull(spec.podTemplate().schedulerName()))
+        .withRuntimeClassName(orNull(spec.podTemplate().runtimeClassName()));
+  }
+
+  static String orNull(String name) {
+    return name.isEmpty() ? null : name;
   }
 
   /** The operator's own labels of a pod. They may change while it runs. */
@@ -316,26 +327,18 @@ public final class MemberPod {
                 UserMetadata.merge(spec.jobTemplate().labels(), Map.of(Names.INSPECTION, cluster.getMetadata().getName(), Names.MEMBER, name))))
         .withAnnotations(
             UserMetadata.merge(
-                spec.podTemplate().annotations(),
+                UserMetadata.merge(spec.podTemplate().annotations(), BackupJob.NO_CONSOLIDATION),
                 UserMetadata.merge(spec.jobTemplate().annotations(), Map.of(Names.TEMPLATE_HASH, TemplateHash.of(cluster, defaults)))))
         .withOwnerReferences(owner)
         .endMetadata()
         .withSpec(
-            new PodSpecBuilder()
+            common(spec, defaults)
                 .withRestartPolicy("Never")
-                .withAutomountServiceAccountToken(false)
-                .withEnableServiceLinks(false)
-                .withImagePullSecrets(Images.pullSecrets(spec.image(), defaults))
-                .withSecurityContext(PodSecurity.pod(spec.podTemplate().securityContext(), defaults))
                 .withContainers(container)
                 .withVolumes(
                     volumes(spec.tls(), name, member.getSpec().volumeClaimName()).stream().filter(volume -> List.of("data", "tmp").contains(volume.getName())).toList())
-                .withNodeSelector(Images.nodes(spec.podTemplate().nodeSelector(), defaults))
-                .addToNodeSelector(spec.podTemplate().nodeSelector())
                 .withAffinity(BackupJob.nodes(spec.podTemplate().affinity()))
-                .withPriorityClassName(spec.podTemplate().priorityClassName().isEmpty() ? null : spec.podTemplate().priorityClassName())
                 .withTerminationGracePeriodSeconds(spec.podTemplate().terminationGracePeriodSeconds())
-                .withTolerations(spec.podTemplate().tolerations())
                 .build())
         .build();
   }

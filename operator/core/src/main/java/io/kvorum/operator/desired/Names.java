@@ -42,6 +42,8 @@ public final class Names {
   /** Label of Jobs of backups and their pods: backup, verify, delete or list. */
   public static final String BACKUP_JOB = Api.GROUP + "/backup-job";
 
+  public static final String BACKUP_CLAIM = Api.GROUP + "/backup-claim";
+
   /** Label of Jobs of backups and their pods: {@link #label} of the KvorumBackup's name. */
   public static final String BACKUP = Api.GROUP + "/backup";
 

@@ -34,7 +34,8 @@ public record Revision(Map<String, Object> spec, String image) {
           "heartbeatInterval",
           "electionTimeout",
           "jvmOptions",
-          "podTemplate");
+          "podTemplate",
+          "spread");
   private static final int ID_LENGTH = 12;
 
   /** A cluster and the defaults from which its pods are built. */

@@ -17,19 +17,22 @@ import io.fabric8.kubernetes.api.model.TopologySpreadConstraintBuilder;
 import io.fabric8.kubernetes.api.model.WeightedPodAffinityTerm;
 import io.fabric8.kubernetes.api.model.WeightedPodAffinityTermBuilder;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.crd.PodTemplate;
+import io.kvorum.operator.crd.SpreadSpec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Tells the scheduler how to spread the members. Nothing here is part of the template hash, because
- * it matters only at the moment when a pod is scheduled.
+ * Tells the scheduler how to spread the members. The defaults are not part of the template hash,
+ * because they matter only at the moment when a pod is scheduled.
  */
 public final class Spread {
   public static final String HOST = "kubernetes.io/hostname";
   public static final String ZONE = "topology.kubernetes.io/zone";
+  public static final List<String> DEFAULT_KEYS = List.of(HOST, ZONE);
 
   private static final int WEIGHT = 100;
 
@@ -43,12 +46,53 @@ public final class Spread {
       return own;
     }
     String name = cluster.getMetadata().getName();
-    return List.of(constraint(name, ZONE, false), constraint(name, HOST, hostsRequired));
+    boolean even = hostsRequired && requiredKeys(cluster.getSpec()).isEmpty();
+    return List.of(constraint(name, ZONE, false), constraint(name, HOST, even));
+  }
+
+  /** Returns the node labels by which {@code spread.require} makes the spread mandatory. */
+  public static List<String> requiredKeys(KvorumClusterSpec spec) {
+    if (spec.spread() == null || spec.spread().require() == null) {
+      return List.of();
+    }
+    return spec.spread().require() == SpreadSpec.Domain.ZONE ? DEFAULT_KEYS : List.of(HOST);
+  }
+
+  /** Whether the pod has no rule about hosts that a {@link #limit} could contradict. */
+  public static boolean leavesHostsOpen(Pod pod) {
+    return affinity(pod).getPodAffinity() == null
+        && pod.getSpec().getTopologySpreadConstraints().stream().noneMatch(c -> isHard(c, HOST));
+  }
+
+  /**
+   * Keeps the pod out of each domain that has as many members as the cluster can lose.
+   *
+   * <p>With as many minDomains as members, the scheduler measures the skew from zero. A maxSkew of
+   * 1 would instead keep members from restarting in the remaining zones when one zone is lost.
+   */
+  public static void limit(Pod pod, KvorumCluster cluster, String key) {
+    int replicas = cluster.getSpec().replicas();
+    TopologySpreadConstraint limit = constraint(cluster.getMetadata().getName(), key, true);
+    limit.setMaxSkew(Math.max(1, (replicas - 1) / 2));
+    limit.setMinDomains(Math.max(1, replicas));
+    // A member also counts if this pod could not run on its node.
+    limit.setNodeTaintsPolicy("Ignore");
+    limit.setNodeAffinityPolicy("Ignore");
+    if (Names.VOTER.equals(pod.getMetadata().getLabels().get(Names.ROLE))) {
+      // A pending learner may take the place of a voter that restarts, and must not lock it out.
+      limit.getLabelSelector().getMatchLabels().put(Names.ROLE, Names.VOTER);
+    }
+    pod.getSpec().getTopologySpreadConstraints().removeIf(other -> isHard(other, key));
+    pod.getSpec().getTopologySpreadConstraints().add(limit);
+  }
+
+  private static boolean isHard(TopologySpreadConstraint one, String key) {
+    return key.equals(one.getTopologyKey()) && "DoNotSchedule".equals(one.getWhenUnsatisfiable());
   }
 
   /** Returns the node labels by which the members are spread. */
   public static List<String> topologyKeys(PodTemplate template) {
-    List<String> keys = new ArrayList<>(List.of(HOST, ZONE));
+    List<String> keys = new ArrayList<>(DEFAULT_KEYS);
     template.topologySpreadConstraints().forEach(one -> keys.add(one.getTopologyKey()));
     if (template.affinity() != null && template.affinity().getPodAntiAffinity() != null) {
       var apart = template.affinity().getPodAntiAffinity();
@@ -93,13 +137,12 @@ public final class Spread {
   }
 
   /**
-   * Steers a pod to some hosts, within the limits of its own node affinity.
+   * Steers a pod to some hosts or zones, within the limits of its own node affinity.
    *
-   * @param hosts values of the label {@value #HOST}
    * @param required whether the pod stays pending if none of them can take it
    */
-  public static Pod towards(Pod pod, List<String> hosts, boolean required) {
-    NodeSelectorRequirement there = new NodeSelectorRequirement(HOST, "In", hosts);
+  public static Pod towards(Pod pod, String key, List<String> values, boolean required) {
+    NodeSelectorRequirement there = new NodeSelectorRequirement(key, "In", values);
     Affinity affinity = affinity(pod);
     NodeAffinity nodes = new NodeAffinityBuilder(affinity.getNodeAffinity()).build();
     if (required) {

@@ -29,6 +29,7 @@ public final class Storage {
         .withNewSpec()
         .withAccessModes("ReadWriteOnce")
         .withStorageClassName(cluster.getSpec().storage().storageClassName())
+        .withVolumeAttributesClassName(MemberPod.orNull(cluster.getSpec().storage().volumeAttributesClassName()))
         .withNewResources()
         .withRequests(Map.of("storage", size))
         .endResources()

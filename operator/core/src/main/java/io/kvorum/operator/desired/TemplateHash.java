@@ -50,6 +50,9 @@ public final class TemplateHash {
     putPresent(wishes, "affinity", pod.affinity());
     putPresent(wishes, "securityContext", pod.securityContext());
     putPresent(wishes, "terminationGracePeriodSeconds", pod.terminationGracePeriodSeconds());
+    putPresent(wishes, "schedulerName", MemberPod.orNull(pod.schedulerName()));
+    putPresent(wishes, "runtimeClassName", MemberPod.orNull(pod.runtimeClassName()));
+    putPresent(wishes, "spread", spec.spread() == null ? null : spec.spread().require());
     wishes.put("nodeSelector", pod.nodeSelector());
     wishes.put("tolerations", pod.tolerations());
     wishes.put("topologySpreadConstraints", pod.topologySpreadConstraints());

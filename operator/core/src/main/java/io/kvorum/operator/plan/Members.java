@@ -61,7 +61,7 @@ public final class Members {
         .role(role(situation, member))
         .podName(member.pod().map(PodState::member).orElse(""))
         .podUID(member.pod().map(PodState::uid).orElse(""))
-        .nodeName(member.pod().map(PodState::node).orElse(""))
+        .nodeName(member.pod().map(PodState::node).orElse(situation.hibernating() ? "" : old.nodeName()))
         .zone(member.zone())
         .templateHash(member.pod().map(PodState::templateHash).orElse(""))
         .version(member.answer().map(MemberAnswer::kvorumVersion).orElse(member.pod().map(PodState::version).orElse(old.version())))

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Finds the move of one voter that improves the spread.
@@ -59,6 +60,28 @@ public final class Moves {
     return nodeOf(member).map(node -> crowding(member, node)).orElse(0L);
   }
 
+  /** Whether the member's node is at least as good as one of these. */
+  public boolean isAsGoodAs(MemberView member, List<String> others) {
+    return nodeOf(member).isPresent()
+        && others.stream()
+            .filter(nodes::containsKey)
+            .anyMatch(name -> crowding(member) <= crowding(member, nodes.get(name)));
+  }
+
+  /** Whether a usable node without a voter can mount the member's volume, and is no worse. */
+  public boolean hasSpareNode(MemberView member) {
+    return reachable(member).stream()
+        .flatMap(name -> Stream.ofNullable(nodes.get(name)))
+        .filter(to -> to.usableSince().isPresent() && !nodeOf(member).equals(Optional.of(to)))
+        .filter(to -> sharing(member, to, Spread.HOST) == 0)
+        .anyMatch(to -> crowding(member, to) <= crowding(member));
+  }
+
+  /** Returns the nodes that can mount the member's volume, or none if it cannot move. */
+  public Set<String> reachable(MemberView member) {
+    return situation.observation().placement().reachable().getOrDefault(member.name(), Set.of());
+  }
+
   /**
    * Returns the least disruptive move: that of a follower before that of the leader, and a restart
    * before a replacement.
@@ -85,8 +108,7 @@ public final class Moves {
             .filter(to -> to.usableSince().filter(at -> !at.isAfter(usableSince)).isPresent())
             .filter(to -> isBetter(voter, from, to))
             .toList();
-    Set<String> reachable =
-        situation.observation().placement().reachable().getOrDefault(voter.name(), Set.of());
+    Set<String> reachable = reachable(voter);
     // The others must keep the quorum, and the pod must be able to return if no node has room.
     boolean mayRestart = situation.voterCount() >= 3 && from.usableSince().isPresent();
     List<String> byRestart = best(voter, better, to -> mayRestart && reachable.contains(to.name()));

@@ -1,5 +1,6 @@
 package io.kvorum.operator.plan;
 
+import io.kvorum.operator.desired.Spread;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -27,11 +28,13 @@ public final class VictimChoice {
     boolean oneLeft = candidates.stream().filter(MemberView::otherStorageClass).count() == 1;
     // A move is for nothing unless a crowded voter leaves, even if that is the leader or a backup reads from it.
     boolean moved = MoveState.of(situation.status()).equals(Optional.of(MoveState.MOVED)) && candidates.stream().allMatch(member -> situation.healthy(member) && !member.volumeDeleting());
+    boolean mandatory = !Spread.requiredKeys(situation.spec()).isEmpty()
+        && candidates.stream().allMatch(member -> situation.healthy(member) && member.voter(true) && !member.otherStorageClass());
     Moves moves = new Moves(situation);
     return candidates.stream()
         .sorted(Comparator.comparing(MemberView::volumeDeleting)
             .thenComparing(member -> member.deletedByUser())
-            .thenComparing(member -> moved ? moves.crowding(member) : 0)
+            .thenComparing(member -> moved || mandatory ? moves.crowding(member) : 0)
             .thenComparing(member -> !situation.leads(member) || (oneLeft && member.otherStorageClass()))
             .thenComparing(member -> member.listed().get().learner())
             .thenComparing(member -> member.broken())

@@ -119,6 +119,20 @@ class BackupJobTest {
   }
 
   @Test
+  void theSchedulerAndTheRuntimeClassReachEveryPodAndTheTemplateHash() {
+    KvorumCluster cluster = Examples.cluster("  podTemplate: {schedulerName: mine, runtimeClassName: kata}\n");
+    var member = Examples.member("Voter");
+
+    assertThat(List.of(
+            backup(cluster, storage(PVC), KvorumBackupSpec.Type.FULL, 0).getSpec().getTemplate().getSpec(),
+            MemberPod.inspection(cluster, member, Examples.owner(), Examples.DEFAULTS).getSpec(),
+            MemberPod.pod(cluster, member, Examples.owner(), Examples.DEFAULTS, new MemberPod.Start(Examples.joining(), true, false)).getSpec()))
+        .allMatch(pod -> "mine".equals(pod.getSchedulerName()) && "kata".equals(pod.getRuntimeClassName()));
+    assertThat(List.of("", "podTemplate: {schedulerName: a}", "podTemplate: {runtimeClassName: a}", "spread: {require: Node}"))
+        .extracting(spec -> TemplateHash.of(Examples.cluster("  " + spec + "\n"), Examples.DEFAULTS)).doesNotHaveDuplicates();
+  }
+
+  @Test
   void aDeletion() {
     Golden.matches("job-delete", BackupJob.delete(Examples.cluster(SECURED), Examples.DEFAULTS, run(BackupJob.Kind.DELETE, storage(GCS))));
   }

@@ -191,6 +191,12 @@ class RebalancingTest {
     Map<String, Object> together = Map.of("affinity", Map.of("podAffinity", Map.of()));
     return Stream.of(
         hold("is never", c -> c.annotate("never")),
+        hold(
+            "rebalanceAfter is never",
+            c -> {
+              c.annotate("10s");
+              c.history.spec("spread", Map.of("rebalanceAfter", "never"));
+            }),
         hold("is invalid", c -> c.annotate("soon")),
         hold("paused", c -> c.history.spec("paused", true)),
         hold("Manual", c -> c.history.spec("update", Map.of("strategy", "Manual"))),

@@ -87,6 +87,9 @@ public final class RestartMember implements Procedure {
       stop(situation, action, member, pod.get(), draft);
     } else if (member.volumeLost()) {
       draft.failed();
+    } else if (pod.isEmpty() && action.step().equals(START) && MemberProgress.isLate(situation, action)) {
+      draft.event(EventReason.DEADLINE_EXCEEDED, member.name(), "the new pod of " + member.name() + " could not be created in time; see the Ready condition");
+      draft.failed();
     } else if (pod.isEmpty()) {
       draft.phase(member.name(), Phase.RECREATING);
       draft.current(Steps.issue(at(action, START, situation)));

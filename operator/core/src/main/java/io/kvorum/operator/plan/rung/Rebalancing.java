@@ -6,6 +6,7 @@ import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.Condition.Status;
 import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.SpreadSpec;
 import io.kvorum.operator.crd.UpdateSpec;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.EventReason;
@@ -148,9 +149,7 @@ public final class Rebalancing implements Rung {
           chance
               + ", but two attempts did not bring a member there; check that the node and the"
               + " namespace's quotas have room for a pod and a volume, and that podTemplate allows"
-              + " it; to try again, set the annotation "
-              + Names.REBALANCE_AFTER
-              + " to never and remove it");
+              + " it; to try again, change spec.spread.rebalanceAfter");
     }
     String waits =
         due.isEmpty()
@@ -170,8 +169,8 @@ public final class Rebalancing implements Rung {
         .member(move.member())
         .filter(member -> member.voter(situation.listed()))
         .filter(member -> move.type() == CurrentAction.Type.ADD_MEMBER || situation.healthy(member))
-        .flatMap(MemberView::pod)
-        .filter(pod -> destination.nodes().contains(pod.node()))
+        .filter(member -> member.pod().filter(pod -> !pod.uid().equals(move.podUID())).isPresent())
+        .filter(member -> new Moves(situation).isAsGoodAs(member, destination.nodes()))
         .isPresent();
   }
 
@@ -194,8 +193,9 @@ public final class Rebalancing implements Rung {
     String byHand = "; to move the member yourself, use kubectl kvorum replace";
     if (delay(situation).isEmpty()) {
       return Optional.of(
-          "the annotation "
-              + Names.REBALANCE_AFTER
+          (field(situation).isPresent()
+                  ? "spec.spread.rebalanceAfter"
+                  : "the annotation " + Names.REBALANCE_AFTER)
               + (delayText(situation).equals("never")
                   ? " is never" + byHand
                   : " is invalid; set it to never, or to a duration such as 10m"));
@@ -207,12 +207,10 @@ public final class Rebalancing implements Rung {
     if (affinity != null && affinity.getPodAffinity() != null) {
       return Optional.of("podTemplate.affinity.podAffinity ties it to other pods" + byHand);
     }
-    return situation.observation().placement().onlyOlderPods() && annotation(situation).isEmpty()
+    return situation.observation().placement().onlyOlderPods() && setting(situation).isEmpty()
         ? Optional.of(
-            "an upgrade of the operator alone restarts no member; to allow the move, set the"
-                + " annotation "
-                + Names.REBALANCE_AFTER
-                + " to 5m")
+            "an upgrade of the operator alone restarts no member; to allow the move, set"
+                + " spec.spread.rebalanceAfter to 5m")
         : Optional.empty();
   }
 
@@ -273,13 +271,17 @@ public final class Rebalancing implements Rung {
     return String.join(" or ", move.nodes().stream().limit(NODES_SHOWN).toList());
   }
 
-  private static Optional<String> annotation(Situation situation) {
-    return Optional.ofNullable(situation.cluster().getMetadata().getAnnotations())
-        .map(all -> all.get(Names.REBALANCE_AFTER));
+  private static Optional<String> field(Situation situation) {
+    return Optional.ofNullable(situation.spec().spread()).map(SpreadSpec::rebalanceAfter);
+  }
+
+  private static Optional<String> setting(Situation situation) {
+    var annotations = Optional.ofNullable(situation.cluster().getMetadata().getAnnotations());
+    return field(situation).or(() -> annotations.map(all -> all.get(Names.REBALANCE_AFTER)));
   }
 
   private static String delayText(Situation situation) {
-    return annotation(situation).orElse(DEFAULT_DELAY.toMinutes() + "m");
+    return setting(situation).orElse(DEFAULT_DELAY.toMinutes() + "m");
   }
 
   /** Returns how long a node must have been usable, or nothing if moves are turned off. */

@@ -1,16 +1,18 @@
 package io.kvorum.operator.runtime.kubernetes;
 
-import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
-import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.plan.EvictionSafety;
+import io.kvorum.operator.plan.MemberView;
+import io.kvorum.operator.plan.Moves;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.runtime.RefusedException;
 import io.kvorum.operator.status.Refusal;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 
 /**
  * Tells the cluster autoscaler when it may evict a member. By default it evicts no pod of a custom
@@ -23,46 +25,28 @@ final class AutoscalerAnnotations {
   /** The value that the operator has set. */
   private static final String OWN = Api.GROUP + "/safe-to-evict";
 
-  private final KubernetesClient client;
   private final Writes writes;
 
-  /** By the name of the PV, whose node affinity cannot change. */
-  private final Map<String, Boolean> movable = new HashMap<>();
-
-  AutoscalerAnnotations(KubernetesClient client, Writes writes) {
-    this.client = client;
+  AutoscalerAnnotations(Writes writes) {
     this.writes = writes;
   }
 
-  void apply(
-      Situation situation,
-      List<Pod> pods,
-      List<PersistentVolumeClaim> claims,
-      List<Refusal> refusals) {
+  void apply(Situation situation, List<Pod> pods, List<Refusal> refusals) {
     if (situation.spec().podTemplate().annotations().containsKey(SAFE_TO_EVICT)) {
       return;
     }
-    Map<String, String> volumes = new HashMap<>();
-    claims.forEach(
-        claim ->
-            volumes.put(
-                claim.getMetadata().getName(), Api.orEmpty(claim.getSpec().getVolumeName())));
-    movable.keySet().retainAll(volumes.values());
     boolean safe =
         EvictionSafety.isSafe(situation)
             && refusals.stream()
                 .noneMatch(refusal -> refusal.text().contains("PodDisruptionBudget"));
+    Moves moves = new Moves(situation);
     for (Pod pod : pods) {
-      String volume =
-          situation
-              .member(pod.getMetadata().getName())
-              .map(member -> volumes.get(member.spec().volumeClaimName()))
-              .orElse("");
+      Optional<MemberView> member = situation.member(pod.getMetadata().getName());
       boolean applies =
           EvictionSafety.isRedundant(situation)
-              && !volume.isEmpty()
-              && movable.computeIfAbsent(volume, this::canMove);
-      Map<String, String> changes = changes(pod, applies ? Boolean.toString(safe) : "");
+              && !member.map(moves::reachable).orElse(Set.of()).isEmpty();
+      boolean evictable = safe && member.filter(moves::hasSpareNode).isPresent();
+      Map<String, String> changes = changes(pod, applies ? Boolean.toString(evictable) : "");
       if (!changes.isEmpty()) {
         RefusedException.tolerate(() -> writes.annotate(pod, changes));
       }
@@ -79,9 +63,5 @@ final class AutoscalerAnnotations {
       changes.put(OWN, changes.get(SAFE_TO_EVICT));
     }
     return changes;
-  }
-
-  private boolean canMove(String name) {
-    return LocalVolumes.read(client, name).filter(LocalVolumes::canMove).isPresent();
   }
 }

@@ -280,12 +280,18 @@ public final class BackupRuntime {
     BackupJob.Run run =
         new BackupJob.Run(create.name(), backup.getMetadata().getName(), create.id(), create.storage(), create.deadline(), Owners.controlledBy(backup));
     Defaults images = RevisionRecord.forClients(cluster, defaults).defaults();
-    return switch (create.kind()) {
+    Job job = switch (create.kind()) {
       case BACKUP -> BackupJob.backup(cluster, images, run, create.source(), create.type(), create.bytesPerSecond());
       case VERIFY -> BackupJob.verify(cluster, images, run, new Chains(seen.backups()).restoredBytes(backup));
       case DELETE -> BackupJob.delete(cluster, images, run);
       case LIST -> BackupJob.list(cluster, images, run);
     };
+    boolean oneNode = Optional.ofNullable(create.storage().destination().pvc())
+        .filter(pvc -> pvc.claimName().matches("[a-z0-9][-.a-z0-9]*")) // The name becomes part of a URL.
+        .map(pvc -> client.persistentVolumeClaims().inNamespace(backup.getMetadata().getNamespace()).withName(pvc.claimName()).get())
+        .filter(claim -> claim.getSpec().getAccessModes().equals(List.of("ReadWriteOnce")))
+        .isPresent();
+    return oneNode ? BackupJob.besideOtherUsers(job, create.storage()) : job;
   }
 
   /** Carries out what the plan of a schedule wants. */

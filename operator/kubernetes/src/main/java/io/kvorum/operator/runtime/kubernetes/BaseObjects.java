@@ -89,13 +89,29 @@ final class BaseObjects {
     }
   }
 
-  /** Gives the members' PVCs the labels and annotations of spec.storage. Those that were retained are the user's. */
+  /** Gives the members' PVCs the labels, annotations and VolumeAttributesClass of spec.storage. Those that were retained are the user's. */
   void claims(KvorumCluster cluster, List<PersistentVolumeClaim> claims) {
     for (PersistentVolumeClaim claim : claims) {
       Map<String, String> labels = claim.getMetadata().getLabels();
       if (labels.containsKey(Names.MEMBER) && !labels.containsKey(Names.FORMER_MEMBER)) {
         SpecMetadata.ofClaims(cluster).patch(claim).ifPresent(patch -> RefusedException.tolerate(() -> writes.merge(claim, patch)));
+        RefusedException.tolerate(() -> attributesClass(cluster, claim));
       }
+    }
+  }
+
+  /** Kubernetes changes only a bound PVC. One of a former StorageClass may have another driver, and is replaced anyway. */
+  private void attributesClass(KvorumCluster cluster, PersistentVolumeClaim claim) {
+    String wanted = cluster.getSpec().storage().volumeAttributesClassName();
+    if (wanted.isEmpty() || claim.getStatus() == null || !"Bound".equals(claim.getStatus().getPhase()) || StorageClasses.differs(cluster, claim)) {
+      return;
+    }
+    var change = claim.getStatus().getModifyVolumeStatus();
+    if (!wanted.equals(claim.getSpec().getVolumeAttributesClassName())) {
+      writes.merge(claim, Map.of("spec", Map.of("volumeAttributesClassName", wanted)));
+    } else if (change != null && wanted.equals(change.getTargetVolumeAttributesClassName()) && !"InProgress".equals(change.getStatus())) {
+      String why = "the change to the VolumeAttributesClass " + wanted + " is " + change.getStatus() + "; check that the class exists, and see the PVC's Events";
+      refusals.note(new Refusal(RefusalTracker.name(claim), false, EventReason.OBJECT_REFUSED, why));
     }
   }
 

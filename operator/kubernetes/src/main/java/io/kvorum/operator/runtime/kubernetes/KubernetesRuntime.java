@@ -142,7 +142,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     this.base = new BaseObjects(client, refusals, applier, writes, installation.clock(), installation.namespace());
     this.certificates = new CertificateKeeper(new KubernetesSecrets(client, applier), new Issuer(installation.random()), installation.defaults(), installation.clock());
     this.inspections = new Inspections(client, writes, installation.clock());
-    this.autoscaler = new AutoscalerAnnotations(client, writes);
+    this.autoscaler = new AutoscalerAnnotations(writes);
     this.copies = new ClaimCopies(client, writes, installation.clock());
     this.hold = new FinalBackupHold(client, writes, installation.clock());
     this.growth = new ClaimGrowth(writes, installation.clock());
@@ -151,7 +151,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     this.reader = new ClusterReader(client, installation.caches(), installation.clock(), target, new LocalVolumes(client), growth);
     this.rollouts = new RolloutCoordinator(installation, target, writes);
     this.lifecycle = new MemberLifecycle(client, target, reader, writes, adopter, hold);
-    this.memberPods = new MemberPods(reader, applier, writes, base);
+    this.memberPods = new MemberPods(client, reader, applier, writes, base);
     this.placement = new NodePlacement(name -> LocalVolumes.read(client, name));
     this.events = new EventPublisher(client, installation.clock(), installation.instance());
   }
@@ -193,7 +193,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     members.forEach(member -> seenClaims.stream().filter(claim -> claim.getMetadata().getName().equals(member.getSpec().volumeClaimName()))
         .forEach(claim -> claims.put(member.getSpec().memberName(), claim)));
     Optional<String> rejection =
-        Rebalancing.mayBegin(cluster, now) ? PodPreflight.rejection(client, cluster, members, pods, rollouts.defaults()) : Optional.empty();
+        Rebalancing.mayBegin(cluster, now) ? podRejection(pods) : Optional.empty();
     return placement.observe(cluster, rollouts.defaults(), reader.nodes(), pods, claims, rejection, now);
   }
 
@@ -229,7 +229,11 @@ public final class KubernetesRuntime implements ClusterRuntime {
         cluster.getMetadata().getDeletionTimestamp() != null && BackupObjects.namespaceEnds(client, target.namespace()),
         installation.caches().workloadProblems(target.namespace(), target.name()), rollouts.waitReason(), storageClasses.missing(cluster, members, claims),
         installation.caches().credentials(target.namespace(), target.name()),
-        PodPreflight.rejection(client, cluster, members, pods.stream().filter(pod -> outdatedPods.contains(pod.getMetadata().getName())).toList(), rollouts.defaults()));
+        podRejection(pods.stream().filter(pod -> outdatedPods.contains(pod.getMetadata().getName())).toList()));
+  }
+
+  private Optional<String> podRejection(List<Pod> replaced) {
+    return memberPods.rejection(certificates.forNewPods(cluster), members, replaced, rollouts.defaults(), mayServe());
   }
 
   @Override
@@ -295,7 +299,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     base.apply(cluster, members, pods(), this::effective, member -> certificates.stamp(cluster, member));
     correctImages(new Situation(observation));
     base.claims(cluster, reader.cachedClaims());
-    autoscaler.apply(new Situation(observation), pods(), seenClaims, refusals.present());
+    autoscaler.apply(new Situation(observation), pods(), refusals.present());
     RefusedException.tolerate(() -> hold.apply(cluster, members));
     access = certificates.access(cluster);
     reader.cachedClaims().stream()

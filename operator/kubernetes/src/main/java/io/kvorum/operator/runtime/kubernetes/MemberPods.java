@@ -1,8 +1,12 @@
 package io.kvorum.operator.runtime.kubernetes;
 
+import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumMember;
+import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.MemberConfig;
 import io.kvorum.operator.desired.MemberPod;
@@ -16,18 +20,28 @@ import io.kvorum.operator.store.StoreAdmin;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Starts the members' pods, and finds their endpoints. */
 final class MemberPods {
+  private final KubernetesClient client;
   private final ClusterReader reader;
   private final Applier applier;
   private final Writes writes;
   private final BaseObjects base;
 
-  MemberPods(ClusterReader reader, Applier applier, Writes writes, BaseObjects base) {
+  MemberPods(
+      KubernetesClient client,
+      ClusterReader reader,
+      Applier applier,
+      Writes writes,
+      BaseObjects base) {
+    this.client = client;
     this.reader = reader;
     this.applier = applier;
     this.writes = writes;
@@ -49,23 +63,66 @@ final class MemberPods {
     if (member.getSpec().initialPeers().isEmpty()) {
       writes.merge(member, Map.of("spec", Map.of("initialPeers", action.initialPeers())));
     }
-    MemberConfig.Beginning beginning =
-        new MemberConfig.Beginning(action.mode(), action.clusterToken(), action.initialPeers());
-    applier.applyNow(base.configMap(cluster, member, beginning));
-    boolean bound =
-        reader.cachedClaims().stream()
-            .anyMatch(
-                claim ->
-                    claim.getMetadata().getName().equals(member.getSpec().volumeClaimName())
-                        && claim.getStatus() != null
-                        && "Bound".equals(claim.getStatus().getPhase()));
-    MemberPod.Start start = new MemberPod.Start(beginning, mayServe, !bound, action.restore());
+    applier.applyNow(base.configMap(cluster, member, beginning(action)));
+    Pod pod = pod(cluster, members, member, action, defaults, mayServe);
+    PodPlacement placement = new PodPlacement(cluster, members, reader.nodes());
+    // If a policy forbids the steering, a member that has lost its pod for a move must still start.
+    Predicate<Pod> admitted =
+        steered -> PodPreflight.rejection(client, steered, List.of()).isEmpty();
+    writes.create(placement.steered(pod).filter(admitted.or(placement::joins)).orElse(pod));
+  }
+
+  /** Returns why the API server would reject the successor of one of these pods. */
+  Optional<String> rejection(
+      KvorumCluster cluster,
+      List<KvorumMember> members,
+      List<Pod> running,
+      Defaults defaults,
+      boolean mayServe) {
+    Map<String, KvorumMember> byName = new HashMap<>();
+    members.forEach(member -> byName.put(member.getSpec().memberName(), member));
+    List<String> peers =
+        members.stream().map(m -> m.getSpec().memberName() + "=" + m.getSpec().peerURL()).toList();
+    for (Pod old : cluster.isMarkedForDeletion() ? List.<Pod>of() : running) {
+      String name = old.getMetadata().getName();
+      String token = byName.get(name).getSpec().clusterToken();
+      var action = new Action.StartPod(name, peers, token, StartMode.EXISTING);
+      Pod next = pod(cluster, members, byName.get(name), action, defaults, mayServe);
+      Optional<String> rejection = PodPreflight.rejection(client, next, running);
+      if (rejection.isPresent()) {
+        return rejection;
+      }
+    }
+    return Optional.empty();
+  }
+
+  private Pod pod(
+      KvorumCluster cluster,
+      List<KvorumMember> members,
+      KvorumMember member,
+      Action.StartPod action,
+      Defaults defaults,
+      boolean mayServe) {
+    Optional<String> volume =
+        StorageClasses.claimOf(member, reader.cachedClaims())
+            .filter(claim -> claim.getStatus() != null)
+            .filter(claim -> "Bound".equals(claim.getStatus().getPhase()))
+            .map(claim -> Api.orEmpty(claim.getSpec().getVolumeName()))
+            .findFirst();
+    var start =
+        new MemberPod.Start(beginning(action), mayServe, volume.isEmpty(), action.restore());
     Pod pod = MemberPod.pod(cluster, member, Owners.controlledBy(member), defaults, start);
     PullSettings.record(pod, cluster, defaults);
-    pod = NodePlacement.place(pod, cluster, members, reader.nodes());
-    writes.create(
-        StorageClasses.ignoringReplacedMember(
-            pod, cluster, member, members, reader.cachedClaims(), reader::isDeleting));
+    Supplier<Optional<PersistentVolume>> read =
+        () -> volume.flatMap(name -> LocalVolumes.read(client, name));
+    PodPlacement placement = new PodPlacement(cluster, members, reader.nodes());
+    Pod spread = placement.spread(pod, member, reader.pods(members), read);
+    return StorageClasses.ignoringReplacedMember(
+        spread, cluster, member, members, reader.cachedClaims(), reader::isDeleting);
+  }
+
+  private static MemberConfig.Beginning beginning(Action.StartPod action) {
+    return new MemberConfig.Beginning(action.mode(), action.clusterToken(), action.initialPeers());
   }
 
   /**

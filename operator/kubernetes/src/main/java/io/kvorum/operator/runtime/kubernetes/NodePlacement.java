@@ -6,14 +6,9 @@ import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.VolumeNodeAffinity;
 import io.kvorum.operator.crd.Api;
-import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.KvorumCluster;
-import io.kvorum.operator.crd.KvorumMember;
 import io.kvorum.operator.desired.Defaults;
-import io.kvorum.operator.desired.Spread;
 import io.kvorum.operator.observe.Placement;
-import io.kvorum.operator.plan.ActionParameters.Destination;
-import io.kvorum.operator.plan.MoveState;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -23,7 +18,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Finds the nodes that could take a member, and steers new pods to them. Not thread-safe. */
+/** Finds the nodes that could take a member. Not thread-safe. */
 final class NodePlacement {
   /** Marks the pods whose placement the operator may correct, which are those since 0.5.0. */
   static final String MOVABLE = Api.GROUP + "/movable";
@@ -91,37 +86,5 @@ final class NodePlacement {
         .filter(node -> affinity == null || NodeFilter.matches(node, affinity.getRequired()))
         .map(node -> node.getMetadata().getName())
         .collect(Collectors.toSet());
-  }
-
-  /** Adapts a member's new pod to the nodes, and to the move that the status records. */
-  static Pod place(Pod pod, KvorumCluster cluster, List<KvorumMember> members, List<Node> nodes) {
-    pod.getMetadata().getAnnotations().put(MOVABLE, "true");
-    boolean zoned =
-        nodes.stream().allMatch(node -> node.getMetadata().getLabels().containsKey(Spread.ZONE));
-    Pod spread = zoned ? pod : Spread.forUnlabelledNodes(pod, cluster);
-    CurrentAction action = cluster.known().currentAction();
-    Optional<Destination> destination =
-        Optional.ofNullable(action)
-            .filter(running -> running.member().equals(pod.getMetadata().getName()))
-            .flatMap(MoveState::destination);
-    if (destination.isEmpty()) {
-      return spread;
-    }
-    Map<String, String> hostnames = new HashMap<>();
-    for (Node node : nodes) {
-      hostnames.put(node.getMetadata().getName(), node.getMetadata().getLabels().get(Spread.HOST));
-    }
-    List<String> hosts =
-        destination.get().nodes().stream()
-            .map(name -> Optional.ofNullable(hostnames.get(name)).orElse(name))
-            .toList();
-    Pod steered = Spread.towards(spread, hosts, action.type() == CurrentAction.Type.ADD_MEMBER);
-    return members.stream()
-        .filter(member -> action.type() == CurrentAction.Type.ADD_MEMBER)
-        .filter(member -> member.getStatus() != null)
-        .filter(member -> member.getStatus().podUID().equals(destination.get().podUid()))
-        .findFirst()
-        .map(leaving -> StorageClasses.ignoring(steered, leaving.getSpec().memberName()))
-        .orElse(steered);
   }
 }

@@ -5,13 +5,6 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.kvorum.operator.crd.KvorumCluster;
-import io.kvorum.operator.crd.KvorumMember;
-import io.kvorum.operator.crd.StartMode;
-import io.kvorum.operator.desired.Defaults;
-import io.kvorum.operator.desired.MemberConfig;
-import io.kvorum.operator.desired.MemberPod;
-import io.kvorum.operator.runtime.Owners;
 import java.math.BigDecimal;
 import java.net.HttpURLConnection;
 import java.util.List;
@@ -29,27 +22,8 @@ final class PodPreflight {
 
   private PodPreflight() {}
 
-  /** Returns why the API server rejects the new template. */
-  static Optional<String> rejection(
-      KubernetesClient client,
-      KvorumCluster cluster,
-      List<KvorumMember> members,
-      List<Pod> outdated,
-      Defaults defaults) {
-    if (cluster.isMarkedForDeletion() || outdated.isEmpty()) {
-      return Optional.empty();
-    }
-    KvorumMember member = members.getFirst();
-    var beginning =
-        new MemberConfig.Beginning(
-            StartMode.EXISTING, member.getSpec().clusterToken(), member.getSpec().initialPeers());
-    Pod next =
-        MemberPod.pod(
-            cluster,
-            member,
-            Owners.controlledBy(member),
-            defaults,
-            new MemberPod.Start(beginning, true, false));
+  /** Returns why the API server would reject the pod once one of the outdated pods is gone. */
+  static Optional<String> rejection(KubernetesClient client, Pod next, List<Pod> outdated) {
     try {
       client.resource(next).dryRun().create();
       return Optional.empty();

@@ -133,7 +133,7 @@ final class StorageClasses {
         && (member.getStatus().role() == Role.VOTER || member.getStatus().role() == Role.LEADER);
   }
 
-  private static Stream<PersistentVolumeClaim> claimOf(
+  static Stream<PersistentVolumeClaim> claimOf(
       KvorumMember member, List<PersistentVolumeClaim> claims) {
     return claims.stream()
         .filter(claim -> claim.getMetadata().getName().equals(member.getSpec().volumeClaimName()));

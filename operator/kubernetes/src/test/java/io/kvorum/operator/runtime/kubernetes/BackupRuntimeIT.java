@@ -118,6 +118,19 @@ class BackupRuntimeIT extends ApiServerFixture {
     assertThat(state().result().map(JobResult::toRevision)).contains(7L);
   }
 
+  @ParameterizedTest
+  @CsvSource({"ReadWriteOnce, true", "ReadWriteMany, false"})
+  void onlyAPvcOfOneNodeKeepsItsJobsTogether(String mode, boolean together) {
+    String claim = "apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata: {name: b}\nspec: {accessModes: [%s], resources: {requests: {storage: 1Gi}}}";
+    client.resource(claim.formatted(mode)).inNamespace(namespace).create();
+    BackupStorage storage = BackupStorage.of(Serialization.unmarshal("destination: {pvc: {claimName: b}}", BackupSpec.class)).orElseThrow();
+    var create = new BackupAction.CreateJob("j", BackupJob.Kind.LIST, "id", storage, KvorumBackupSpec.Type.FULL, MEMBER, 0, Duration.ofHours(1), false);
+    backups.execute(create, backups.observe(read()));
+
+    Job made = client.batch().v1().jobs().inNamespace(namespace).withName("j").get();
+    assertThat(made.getSpec().getTemplate().getSpec().getAffinity() != null).isEqualTo(together);
+  }
+
   /** What a kubelet reports of a container that has ended well. */
   private void ended(String job, String message) {
     String status =

@@ -59,7 +59,7 @@ class NodePlacementTest {
         """
         metadata: {name: NAME, uid: NAME}
         spec: {clusterName: c, memberName: NAME, ordinal: 0, volumeClaimName: NAME, peerURL: u}
-        status: {podUID: pod-NAME}
+        status: {podUID: pod-NAME, zone: a}
         """
             .replace("NAME", name),
         KvorumMember.class);
@@ -70,7 +70,9 @@ class NodePlacementTest {
     var beginning = new MemberConfig.Beginning(StartMode.EXISTING, "token", List.of("c-3=u"));
     var start = new MemberPod.Start(beginning, true, false);
     Pod pod = MemberPod.pod(cluster, member, Owners.controlledBy(member), DEFAULTS, start);
-    return NodePlacement.place(pod, cluster, List.of(member("c-1"), member), List.of(nodes));
+    var placement = new PodPlacement(cluster, List.of(member("c-1"), member), List.of(nodes));
+    Pod spread = placement.spread(pod, member, List.of(), Optional::empty);
+    return placement.steered(spread).orElse(spread);
   }
 
   private static String required(String expression) {
@@ -93,6 +95,16 @@ class NodePlacementTest {
         .extracting(term -> term.getPodAffinityTerm().getTopologyKey())
         .containsExactly(Spread.HOST, Spread.ZONE);
     assertThat(pod.getMetadata().getAnnotations()).isEqualTo(zoned.getMetadata().getAnnotations());
+  }
+
+  @Test
+  void aReplacementInAnotherZoneIsNotTiedToHosts() {
+    String action = "currentAction: {type: AddMember, member: c-3, done: [b], podUID: pod-c-1}";
+    Pod pod = placed(cluster("", action), node("b", Spread.ZONE + ": b", ""));
+
+    assertThat(Serialization.asJson(pod.getSpec().getAffinity()))
+        .contains("required", Spread.ZONE)
+        .doesNotContain(Spread.HOST);
   }
 
   @Test
