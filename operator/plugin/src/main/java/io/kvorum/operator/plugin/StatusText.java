@@ -66,9 +66,9 @@ final class StatusText {
     return text.append(text.charAt(text.length() - 1) == '\n' ? "" : "\n").toString();
   }
 
-  /** Returns a line about the members that start, restore or catch up, if there are any. */
+  /** Wraps the message about the members that start, restore or catch up, so that each has its own line. */
   static List<String> progress(KvorumCluster cluster) {
-    return cluster.known().condition(MemberProgress.CONDITION).map(found -> List.of(found.message())).orElse(List.of());
+    return cluster.known().condition(MemberProgress.CONDITION).map(found -> List.of(found.message().split("; "))).orElse(List.of());
   }
 
   private static String standby(StandbyStatus standby) {
