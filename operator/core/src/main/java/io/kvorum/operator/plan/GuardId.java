@@ -32,8 +32,8 @@ public enum GuardId {
     return code;
   }
 
-  /** The text for messages: a readable name, such as "guard QuorumRemains". */
+  /** The text for messages: a readable name, such as "QuorumRemains". */
   public String label() {
-    return "guard " + Api.word(this);
+    return Api.word(this);
   }
 }

@@ -49,7 +49,7 @@ public record Plan(
   public record Progress(Reason reason, Optional<GuardId> guard, String message) {
     /** The message, with the guard's name if there is one. */
     public String text() {
-      return guard.map(id -> message + " (" + id.label() + ")").orElse(message);
+      return guard.map(id -> message + " (guard " + id.label() + ")").orElse(message);
     }
   }
 
