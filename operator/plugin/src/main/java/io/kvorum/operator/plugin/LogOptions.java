@@ -1,13 +1,15 @@
 package io.kvorum.operator.plugin;
 
-import io.kvorum.operator.crd.Api;
+import io.kvorum.client.PointInTime;
 import io.kvorum.operator.desired.MemberPod;
+import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.TypeConversionException;
 
 /** The options of {@code kubectl kvorum logs}. They have the names that kubectl logs uses. */
 final class LogOptions {
@@ -29,9 +31,9 @@ final class LogOptions {
 
   @Option(
       names = "--since",
-      paramLabel = "DURATION",
+      paramLabel = "TIME",
       converter = Since.class,
-      description = "Print only lines that are newer than this, for example 30s, 5m or 1h30m.")
+      description = "Print only lines that are newer than this: " + PointInTime.FORMS + ".")
   Duration since = Duration.ZERO;
 
   @Option(names = "--timestamps", description = "Print the time of each line.")
@@ -42,16 +44,12 @@ final class LogOptions {
       description = "Container, for example restore or a sidecar (default: ${DEFAULT-VALUE}).")
   String container = MemberPod.CONTAINER;
 
-  /** Reads a duration as Kubernetes users write it. */
+  /** Reads a time, and returns its age. */
   static final class Since implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {
-      try {
-        return Api.duration(text);
-      } catch (IllegalArgumentException e) {
-        throw new TypeConversionException(
-            "'" + text + "' is not a duration such as 30s, 5m or 1h30m");
-      }
+      Clock now = Clock.fixed(Instant.now(), ZoneId.systemDefault());
+      return Duration.between(Plugin.instant(text, now), now.instant());
     }
   }
 

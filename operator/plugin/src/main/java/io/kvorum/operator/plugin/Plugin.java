@@ -2,6 +2,7 @@ package io.kvorum.operator.plugin;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kvorum.client.PointInTime;
 import io.kvorum.operator.crd.BootstrapSpec;
 import io.kvorum.operator.crd.KvorumBackupSpec;
 import io.kvorum.operator.crd.KvorumCluster;
@@ -18,6 +19,7 @@ import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -88,6 +90,7 @@ public final class Plugin {
     root.getSubcommands().values().forEach(command -> command.getCommandSpec().version(root.getCommandSpec().version()));
     return root
         .setCaseInsensitiveEnumValuesAllowed(true)
+        .registerConverter(Instant.class, text -> instant(text, Clock.systemDefaultZone()))
         .setParameterExceptionHandler(new UsageErrors())
         .setExecutionExceptionHandler(
             (failure, line, parsed) -> {
@@ -263,7 +266,7 @@ public final class Plugin {
   int restore(
       @Parameters(paramLabel = "CLUSTER") String cluster, @Parameters(paramLabel = "BACKUP") String backup,
       @Option(names = "--revision", description = "Restore up to this revision (default: the whole backup).") Long revision,
-      @Option(names = "--time", description = "Restore to this point in time, such as 2026-01-02T03:04:05Z. It requires --into.") String time,
+      @Option(names = "--time", description = "Restore to this time: " + PointInTime.FORMS + ". It requires --into.") Instant time,
       @Option(names = "--into", paramLabel = "NEW", description = "Print the manifest of a new KvorumCluster with this name that starts from the backup. This changes nothing.") String into,
       @Option(names = "--acknowledge-data-loss", description = "Required for an in-place restore: confirm that writes after the backup are lost.") boolean acknowledged)
       throws InterruptedException {
@@ -283,7 +286,7 @@ public final class Plugin {
       KvorumCluster found = cluster(objects, cluster);
       new BackupCommands(objects, out()).restorable(cluster, backup);
       if (into != null) {
-        BootstrapSpec.Target target = revision == null && time == null ? null : new BootstrapSpec.Target(revision, time);
+        BootstrapSpec.Target target = revision == null && time == null ? null : new BootstrapSpec.Target(revision, time == null ? null : time.toString());
         out().print(BackupCommands.manifest(found, into, backup, target));
         out().flush();
         if (List.of(found.getSpec().tls().client().mode(), found.getSpec().tls().peer().mode()).contains(TlsSpec.Mode.SECRET)) {
@@ -294,6 +297,14 @@ public final class Plugin {
       }
     }
     return ask(cluster, "restore", operation().restoreInPlace(new KvorumOperationSpec.RestoreInPlace(backup, revision, acknowledged)));
+  }
+
+  static Instant instant(String text, Clock clock) {
+    try {
+      return PointInTime.parse("the time", text, clock);
+    } catch (IllegalArgumentException wrong) {
+      throw new CommandLine.TypeConversionException(wrong.getMessage());
+    }
   }
 
   private static KvorumOperationSpecBuilder operation() {

@@ -91,8 +91,8 @@ class MemberLogsTest {
         .hasMessage("kv has no pod kv-7; its pods are kv-0, kv-1");
     assertThatThrownBy(() -> logs(List.of(), "-f", "-c", "mesh"))
         .hasMessageEndingWith("has no container mesh");
-    assertThatThrownBy(() -> logs(List.of(), "--since", "1d"))
-        .hasMessageContaining("not a duration");
+    assertThatThrownBy(() -> logs(List.of(), "--since", "1w"))
+        .hasMessageContaining("must be an age such as 20m or 2d");
   }
 
   @Test

@@ -222,7 +222,7 @@ class PluginTest {
   @Test
   void a_new_cluster_is_like_the_old_one_but_begins_with_the_backup() {
     taken.add(backup("b-1", COMPLETED));
-    assertThat(run("restore", "main", "b-1", "--into", "main-2", "--time", "2026-01-01T00:00:00Z")).isZero();
+    assertThat(run("restore", "main", "b-1", "--into", "main-2", "--time", "2026-01-01 01:00+01:00")).isZero();
 
     KvorumCluster made = Serialization.unmarshal(out.toString(), KvorumCluster.class);
     assertThat(made.getMetadata().getName()).isEqualTo("main-2");
