@@ -31,6 +31,7 @@ import (
 	"kvorum.io/e2e/bench/measure"
 	"kvorum.io/e2e/bench/registry"
 	"kvorum.io/e2e/bench/report"
+	"kvorum.io/e2e/bench/undo"
 	"kvorum.io/e2e/bench/usage"
 )
 
@@ -51,6 +52,7 @@ var commands = []command{
 	{"floods", "what one client's flood does to a quiet client", 1, fairness.Floods},
 	{"cost", "the cost of puts and gets beside that of -old, in many short turns", 9, fairness.Cost},
 	{"lone", "what fair shares cost a lone client", 9, fairness.Lone},
+	{"undo", "kvorum undo of a large deleted prefix, with a heap of 128 MiB", 1, undo.Command},
 	{"usage", "usage by prefix, and puts with and without a quota", 1, usage.Command},
 }
 

@@ -14,7 +14,7 @@ import picocli.CommandLine.TypeConversionException;
 /** Refuses bytes that are not text everywhere but in keys, values and prefixes. */
 final class BinaryArguments {
   private static final Set<String> OPTIONS =
-      Set.of("--mirror", "--position-key", "--prefix", "--separator");
+      Set.of("--mirror", "--position-key", "--prefix", "--separator", "--to");
   private static final Set<String> VARIABLES =
       Set.of("ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END", "KVORUM_AGENT_MIRROR");
 

@@ -38,6 +38,7 @@ import io.kvorum.server.offline.ImportCommand;
 import io.kvorum.server.offline.InspectCommand;
 import io.kvorum.server.offline.RestoreCommand;
 import io.kvorum.server.runtime.HaltingFailPoint;
+import io.kvorum.server.undo.UndoCommand;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -61,6 +62,7 @@ final class CommandDispatcher {
           "put",
           "get",
           "del",
+          "undo",
           "watch",
           "status",
           "usage",
@@ -188,6 +190,7 @@ final class CommandDispatcher {
           case "put" -> new PutCommand(shell).commandLine();
           case "get" -> new GetCommand(shell).commandLine();
           case "del" -> new DelCommand(shell).commandLine();
+          case "undo" -> new UndoCommand(shell).commandLine();
           case "watch" -> new WatchCommand(shell).commandLine();
           case "status" -> new StatusCommand(shell).commandLine();
           case "usage" -> new UsageCommand(shell).commandLine();

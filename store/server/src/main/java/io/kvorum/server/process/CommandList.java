@@ -68,6 +68,7 @@ final class CommandList {
                   new Entry("put", "Write a key"),
                   new Entry("get", "Read a key or a range of keys"),
                   new Entry("del", "Delete a key or a range of keys"),
+                  new Entry("undo", "Put a key or a prefix back as it was"),
                   new Entry("watch", "Print changes as they happen"),
                   new Entry("status", "Show the members' roles, sizes and alarms"),
                   new Entry("usage", "Show which prefixes fill the store"),

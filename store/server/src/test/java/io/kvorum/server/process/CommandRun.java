@@ -62,6 +62,10 @@ final class CommandRun implements AutoCloseable {
     return err();
   }
 
+  int exitCode() throws Exception {
+    return task.get(SECONDS, TimeUnit.SECONDS);
+  }
+
   String out() {
     return out.toString(ISO_8859_1);
   }

@@ -162,6 +162,7 @@ class ConnectionFlagsTest {
           switch (command) {
             case "put" -> List.of("k", "v");
             case "get", "del", "watch", "quota delete" -> List.of("k");
+            case "undo" -> List.of("k", "--rev=1");
             case "quota set" -> List.of("k", "--max-keys=1");
             case "services drain", "services restore" -> List.of("web", "a");
             case "services weight" -> List.of("web", "a", "2");

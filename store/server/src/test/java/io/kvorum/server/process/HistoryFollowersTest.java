@@ -187,7 +187,7 @@ class HistoryFollowersTest {
     try (LoneMember target = new LoneMember(temp.resolve("target"))) {
       ByteArrayOutputStream out = new ByteArrayOutputStream();
       PrintStream printed = new PrintStream(out, true, StandardCharsets.UTF_8);
-      CommandLine mirror = new CommandLine(new MirrorCommand(printed, printed));
+      CommandLine mirror = new CommandLine(new MirrorCommand(printed, printed, Map.of()));
       Future<Integer> exitCode;
       try (var member = address.start(old)) {
         exitCode =
@@ -207,7 +207,7 @@ class HistoryFollowersTest {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     PrintStream printed = new PrintStream(out, true, StandardCharsets.UTF_8);
     int found =
-        new CommandLine(new MirrorCommand(printed, printed))
+        new CommandLine(new MirrorCommand(printed, printed, Map.of()))
             .execute(
                 "--source", address.clientUrl, "--destination", target.url, "--until-caught-up");
     assertThat(found).as(out.toString(StandardCharsets.UTF_8)).isEqualTo(code);

@@ -249,6 +249,7 @@ final class InputSweep implements AutoCloseable {
     return switch (command) {
       case "get", "del", "watch", "quota delete" -> List.of("k");
       case "put", "services drain", "services restore" -> List.of("a", "b");
+      case "undo" -> List.of("k", "--rev=1");
       case "quota set" -> List.of("k", "--max-keys=1");
       case "services weight" -> List.of("a", "b", "1");
       case "backup run", "backup prune" -> List.of("--keep-last=1");

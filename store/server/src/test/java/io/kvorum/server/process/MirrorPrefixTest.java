@@ -26,6 +26,21 @@ class MirrorPrefixTest {
     }
   }
 
+  @Test
+  void aMirrorFailsIfTheDestinationWasChanged(@TempDir Path temp) throws Exception {
+    try (LoneMember from = new LoneMember(temp.resolve("from"), "--initial-cluster-token=from");
+        LoneMember to = new LoneMember(temp.resolve("to"))) {
+      run(from, "put", "a/1", "x").output();
+      mirror(from, to, "a/", "position").output();
+      for (String damage : new String[] {"del a/1", "put a/1 y", "put a/2 x"}) {
+        run(to, damage.split(" ")).output();
+        assertThat(mirror(from, to, "a/", "position").error(1)).contains("differs", "key a/");
+        run(to, "undo", "a/", "--prefix", "--from-endpoints=" + from.url, "--apply").output();
+        mirror(from, to, "a/", "position").output();
+      }
+    }
+  }
+
   private static CommandRun mirror(LoneMember from, LoneMember to, String prefix, String key) {
     return run(
         from,

@@ -98,7 +98,7 @@ class RenewedAuthorityTest {
         "Method not found",
         (url, trusted, err) ->
             execute(
-                new MirrorCommand(err, err),
+                new MirrorCommand(err, err, Map.of()),
                 err,
                 "--source=" + url,
                 "--source-cacert=" + trusted,

@@ -37,6 +37,20 @@ public final class DestinationOptions {
 
   @Mixin private BucketOptions bucket;
 
+  public DestinationOptions() {}
+
+  /** For a command that has its own names for these options. */
+  public DestinationOptions(String destination, Path keyFile, BucketOptions bucket) {
+    this.destination = destination;
+    this.keyFile = keyFile;
+    this.bucket = bucket;
+  }
+
+  /** Opens an existing repository. */
+  public Repository read(Map<String, String> environment) throws IOException {
+    return Repository.open(open(environment, FailPoint.NONE), key(), settings(FailPoint.NONE));
+  }
+
   /**
    * The place; whether it can be reached shows at the first call.
    *

@@ -1,7 +1,6 @@
 package io.kvorum.server.backup;
 
 import com.google.gson.JsonObject;
-import io.kvorum.mvcc.FailPoint;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.BackupManifest;
@@ -50,7 +49,7 @@ public final class VerifyCommand extends RepositoryCommand {
   @Override
   protected JsonObject run() throws IOException {
     long began = System.nanoTime();
-    try (Repository repository = Repository.open(destination.open(environment, FailPoint.NONE), destination.key(), destination.settings(FailPoint.NONE))) {
+    try (Repository repository = destination.read(environment)) {
       Selection selection = Selection.of(repository, destination.backupId(id, latest), latest, cluster, 0, null, err);
       String verified = selection.chain().last().id();
       JsonObject json = new JsonObject();

@@ -31,7 +31,7 @@ public abstract class ClientCommand implements Callable<Integer> {
   static final int FAILED = 1;
   private static final int USAGE = 2;
 
-  final CommandContext shell;
+  protected final CommandContext shell;
 
   @Spec private CommandSpec spec;
 
@@ -58,7 +58,7 @@ public abstract class ClientCommand implements Callable<Integer> {
   /** Replaces --command-timeout and its variable. */
   Optional<Duration> commandTimeout = Optional.empty();
 
-  ClientCommand(CommandContext shell) {
+  protected ClientCommand(CommandContext shell) {
     this.shell = shell;
   }
 
@@ -139,7 +139,7 @@ public abstract class ClientCommand implements Callable<Integer> {
    *
    * @throws IllegalArgumentException if the arguments do not fit together
    */
-  abstract int run(Printer printer) throws IOException, InterruptedException;
+  protected abstract int run(Printer printer) throws IOException, InterruptedException;
 
   /** Whether the command's simple output is a table, so that etcdctl's "-w table" fits too. */
   boolean printsTable() {
@@ -151,8 +151,11 @@ public abstract class ClientCommand implements Callable<Integer> {
     return spec.commandLine().getParseResult().originalArgs();
   }
 
-  final Session open() throws IOException {
-    ConnectionSettings settings = connection.given().withVariables(shell.environment());
+  protected final Session open() throws IOException {
+    return open(connection.given().withVariables(shell.environment()));
+  }
+
+  protected final Session open(ConnectionSettings settings) throws IOException {
     ConnectionLimits limits = settings.limits();
     boolean secure = settings.secureByDefault();
     List<Address> members =
@@ -162,7 +165,7 @@ public abstract class ClientCommand implements Callable<Integer> {
     return new Session(ConnectionOptions.cluster(settings, members), limits, commandTimeout);
   }
 
-  final void warn(String message) {
+  protected final void warn(String message) {
     shell.err().println(spec.name() + ": " + message);
   }
 

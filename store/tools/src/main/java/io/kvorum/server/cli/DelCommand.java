@@ -44,7 +44,7 @@ public final class DelCommand extends ClientCommand {
   }
 
   @Override
-  int run(Printer printer) throws IOException, InterruptedException {
+  protected int run(Printer printer) throws IOException, InterruptedException {
     KeyRange range = KeyRange.of(key, end, prefix, fromKey);
     if (end != null && !confirmedRange) {
       // "del a b" looks as if it deleted two keys. etcdctl also waits.

@@ -98,7 +98,7 @@ public final class GetCommand extends ClientCommand {
   }
 
   @Override
-  int run(Printer printer) throws IOException, InterruptedException {
+  protected int run(Printer printer) throws IOException, InterruptedException {
     RangeRequest request = request();
     Session.Kind kind =
         request.getSerializable() ? Session.Kind.LOCAL_READ : Session.Kind.LINEARIZABLE_READ;

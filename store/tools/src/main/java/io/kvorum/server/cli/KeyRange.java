@@ -5,7 +5,7 @@ import io.kvorum.mvcc.KeySpan;
 import io.kvorum.server.config.ArgumentBytes;
 
 /** The keys that a command's arguments select, as etcd's API wants them. */
-record KeyRange(ByteString key, ByteString end) {
+public record KeyRange(ByteString key, ByteString end) {
   /** As a key it is the lowest one; as the end of a range it means "no end". */
   private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 
@@ -15,7 +15,7 @@ record KeyRange(ByteString key, ByteString end) {
    * @param end null if it was not given
    * @throws IllegalArgumentException if more than one end of the range is given
    */
-  static KeyRange of(String key, String end, boolean prefix, boolean fromKey) {
+  public static KeyRange of(String key, String end, boolean prefix, boolean fromKey) {
     if (prefix && fromKey) {
       throw new IllegalArgumentException("--prefix cannot be combined with --from-key");
     }
@@ -34,5 +34,18 @@ record KeyRange(ByteString key, ByteString end) {
     return new KeyRange(
         first,
         prefix ? ByteString.copyFrom(KeySpan.ofPrefix(first.toByteArray()).rangeEnd()) : ZERO);
+  }
+
+  public static KeyRange prefix(String prefix) {
+    return of(prefix, null, true, false);
+  }
+
+  public boolean contains(ByteString other) {
+    return KeySpan.ofRequest(key.toByteArray(), end.toByteArray()).contains(other.toByteArray());
+  }
+
+  /** Returns the smallest key after this one. */
+  public static ByteString after(ByteString key) {
+    return key.concat(ZERO);
   }
 }

@@ -21,7 +21,7 @@ import java.util.HexFormat;
 import java.util.List;
 
 /** Writes results in etcdctl's formats. Keys and values are written as the bytes that they are. */
-final class Printer {
+public final class Printer {
   private static final HexFormat ESCAPES = HexFormat.of().withPrefix("\\x");
 
   private final PrintStream target;
@@ -36,11 +36,11 @@ final class Printer {
     this.hex = hex;
   }
 
-  boolean isJson() {
+  public boolean isJson() {
     return json;
   }
 
-  void line(Object text) throws IOException {
+  public void line(Object text) throws IOException {
     write(text + "\n");
   }
 
@@ -81,7 +81,7 @@ final class Printer {
   }
 
   /** Returns a key or prefix as a cell of a table, without line breaks or control characters. */
-  String prefix(ByteString name) {
+  public String prefix(ByteString name) {
     if (name.isEmpty()) {
       return "(all keys)";
     }
@@ -92,7 +92,7 @@ final class Printer {
    * Flushes the output, and fails on a full disk or a closed pipe, which PrintStream does not
    * report by itself.
    */
-  void flush() throws IOException {
+  public void flush() throws IOException {
     out.flush();
     if (target.checkError()) {
       throw new IOException("cannot write to standard output");

@@ -45,7 +45,7 @@ public final class PromoteCommand extends ClientCommand {
   }
 
   @Override
-  int run(Printer printer) throws IOException, InterruptedException {
+  protected int run(Printer printer) throws IOException, InterruptedException {
     StandbyCommand.allowForComparison(this);
     try (Session session = open()) {
       PromoteRequest request =

@@ -45,7 +45,7 @@ public final class PutCommand extends ClientCommand {
   }
 
   @Override
-  int run(Printer printer) throws IOException, InterruptedException {
+  protected int run(Printer printer) throws IOException, InterruptedException {
     PutRequest request =
         PutRequest.newBuilder()
             .setKey(ByteString.copyFrom(ArgumentBytes.of(key)))

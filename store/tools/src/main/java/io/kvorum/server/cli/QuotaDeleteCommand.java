@@ -22,7 +22,7 @@ public final class QuotaDeleteCommand extends ClientCommand {
   }
 
   @Override
-  int run(Printer printer) throws IOException, InterruptedException {
+  protected int run(Printer printer) throws IOException, InterruptedException {
     QuotaDeleteRequest request =
         QuotaDeleteRequest.newBuilder()
             .setPrefix(ByteString.copyFrom(ArgumentBytes.of(prefix)))

@@ -32,7 +32,7 @@ public final class QuotaListCommand extends ClientCommand {
   }
 
   @Override
-  int run(Printer printer) throws IOException, InterruptedException {
+  protected int run(Printer printer) throws IOException, InterruptedException {
     QuotaListResponse response;
     try (Session session = open()) {
       response =

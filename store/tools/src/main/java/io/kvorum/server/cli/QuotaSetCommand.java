@@ -50,7 +50,7 @@ public final class QuotaSetCommand extends ClientCommand {
   }
 
   @Override
-  int run(Printer printer) throws IOException, InterruptedException {
+  protected int run(Printer printer) throws IOException, InterruptedException {
     Quota quota =
         Quota.newBuilder()
             .setPrefix(ByteString.copyFrom(ArgumentBytes.of(prefix)))

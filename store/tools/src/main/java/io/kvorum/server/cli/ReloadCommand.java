@@ -20,7 +20,7 @@ public final class ReloadCommand extends EachMemberCommand {
   }
 
   @Override
-  int run(Printer printer) throws IOException, InterruptedException {
+  protected int run(Printer printer) throws IOException, InterruptedException {
     try (Session session = open()) {
       Replies<ReloadResponse> replies =
           askAll(session, AdminGrpc.getReloadMethod(), ReloadRequest.getDefaultInstance());

@@ -2,20 +2,11 @@ package io.kvorum.server.cli;
 
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
-import io.grpc.CallOptions;
-import io.grpc.Channel;
-import io.grpc.ClientCall;
-import io.grpc.ClientInterceptor;
-import io.grpc.ClientInterceptors;
-import io.grpc.MethodDescriptor;
-import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Followed;
 import io.kvorum.client.PageSize;
 import io.kvorum.client.registration.InstancePage;
 import io.kvorum.client.registration.InstanceState;
-import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
-import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -69,7 +60,7 @@ public final class ServicesListCommand extends ServicesCommand {
   }
 
   @Override
-  int run(Printer printer) throws IOException, InterruptedException {
+  protected int run(Printer printer) throws IOException, InterruptedException {
     if (service == null && !instances) {
       printServices(printer);
     } else if (printer.isJson()) {
@@ -162,41 +153,13 @@ public final class ServicesListCommand extends ServicesCommand {
     try (Session session = open()) {
       Optional<ByteString> from = Optional.of(listed.isEmpty() ? ZERO : listed);
       while (from.isPresent()) {
-        InstancePage page = InstancePage.of(read(session, range.setKey(from.get()), size));
+        range.setKey(from.get());
+        InstancePage page = InstancePage.of(session.range(kv -> KeyReader.page(kv, range, size)));
         for (InstanceState state : page.instances()) {
           skipped += state.violation().isPresent() ? 1 : 0;
           action.accept(InstanceRow.of(prefix, state));
         }
         from = page.last().map(last -> last.concat(ZERO));
-      }
-    }
-  }
-
-  private static RangeResponse read(Session session, RangeRequest.Builder range, PageSize size)
-      throws IOException, InterruptedException {
-    ClientInterceptor limit =
-        new ClientInterceptor() {
-          @Override
-          public <Q, R> ClientCall<Q, R> interceptCall(
-              MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-            return next.newCall(method, options.withMaxInboundMessageSize(size.bytesMax()));
-          }
-        };
-    while (true) {
-      try {
-        RangeResponse page =
-            session.call(
-                session.endpoints(),
-                Session.Kind.LINEARIZABLE_READ,
-                KVGrpc.getRangeMethod(),
-                range.setLimit(size.keys()).build(),
-                channel -> ClientInterceptors.intercept(channel, limit));
-        size.received(page);
-        return page;
-      } catch (StatusRuntimeException failure) {
-        if (!size.shrink(failure.getStatus())) {
-          throw failure;
-        }
       }
     }
   }

@@ -23,6 +23,9 @@ import io.kvorum.client.EtcdError;
 import io.kvorum.client.Failover;
 import io.kvorum.client.Headers;
 import io.kvorum.client.TransportErrors;
+import io.kvorum.protocol.etcdserverpb.KVGrpc;
+import io.kvorum.protocol.etcdserverpb.RangeRequest;
+import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.health.HealthCheckRequest;
 import io.kvorum.protocol.health.HealthGrpc;
 import io.kvorum.server.config.GoSyntax;
@@ -40,7 +43,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
+import java.util.function.LongFunction;
 import java.util.stream.Collectors;
 
 /**
@@ -54,7 +57,7 @@ import java.util.stream.Collectors;
  *   <li>A read is also repeated after a lost connection. A write is not: it may have been applied.
  * </ol>
  */
-final class Session implements AutoCloseable {
+public final class Session implements AutoCloseable {
   private static final long RETRY_MILLIS = 100;
 
   /** The defaults as the help shows them. */
@@ -73,7 +76,7 @@ final class Session implements AutoCloseable {
           MAX_RECV_BYTES,
           "2 GiB");
 
-  final Duration commandTimeout;
+  public final Duration commandTimeout;
 
   private final Cluster cluster;
   private final ConnectionLimits limits;
@@ -81,7 +84,7 @@ final class Session implements AutoCloseable {
   private final Failover failover;
 
   /** What a request needs, and whether it may be sent twice. */
-  enum Kind {
+  public enum Kind {
     WRITE,
     LINEARIZABLE_READ,
     LOCAL_READ
@@ -99,29 +102,23 @@ final class Session implements AutoCloseable {
     this.failover = new Failover(this::channel, cluster.credentials(), this.commandTimeout);
   }
 
-  List<Address> endpoints() {
+  public List<Address> endpoints() {
     return cluster.members();
   }
 
   /** Sends a request to whichever endpoint can serve it. */
-  <Q, R> R call(Kind kind, MethodDescriptor<Q, R> method, Q request)
+  public <Q, R> R call(Kind kind, MethodDescriptor<Q, R> method, Q request)
       throws IOException, InterruptedException {
     return call(endpoints(), kind, method, request);
   }
 
   /** Sends a request to one of these endpoints. */
-  <Q, R> R call(List<Address> endpoints, Kind kind, MethodDescriptor<Q, R> method, Q request)
+  public <Q, R> R call(List<Address> endpoints, Kind kind, MethodDescriptor<Q, R> method, Q request)
       throws IOException, InterruptedException {
-    return call(endpoints, kind, method, request, UnaryOperator.identity());
+    return call(endpoints, kind, deadline -> unary(kind, method, request, deadline));
   }
 
-  /** Sends a request to one of these endpoints, through a wrapper of its channel. */
-  <Q, R> R call(
-      List<Address> endpoints,
-      Kind kind,
-      MethodDescriptor<Q, R> method,
-      Q request,
-      UnaryOperator<Channel> wrapper)
+  private <R> R call(List<Address> endpoints, Kind kind, LongFunction<Function<Channel, R>> until)
       throws IOException, InterruptedException {
     AtomicReference<Address> current = new AtomicReference<>(connect(endpoints));
     long deadline = System.nanoTime() + commandTimeout.toNanos();
@@ -130,7 +127,7 @@ final class Session implements AutoCloseable {
       return failover.call(
           kind == Kind.WRITE ? Failover.Kind.WRITE : Failover.Kind.IDEMPOTENT,
           current.get(),
-          unary(kind, method, request, deadline).compose(wrapper),
+          until.apply(deadline),
           (failed, failure) -> {
             if (failure.getStatus().getCode() != Status.Code.UNAVAILABLE
                 || deadline - System.nanoTime() < TimeUnit.MILLISECONDS.toNanos(5 * RETRY_MILLIS)) {
@@ -143,6 +140,26 @@ final class Session implements AutoCloseable {
     } catch (StatusRuntimeException failed) {
       throw explained(current.get(), kind, failed);
     }
+  }
+
+  /** Makes a linearizable read, which must set its own deadline. */
+  public <R> R read(Function<Channel, R> call) throws IOException, InterruptedException {
+    return call(endpoints(), Kind.LINEARIZABLE_READ, _ -> call.compose(Headers::withLeader));
+  }
+
+  RangeResponse range(Function<KVGrpc.KVBlockingStub, RangeResponse> call)
+      throws IOException, InterruptedException {
+    return read(on -> call.apply(KVGrpc.newBlockingStub(on).withDeadlineAfter(commandTimeout)));
+  }
+
+  public KeyReader keys(KeyRange range, long revision) {
+    return new KeyReader(this::range, range, revision);
+  }
+
+  /** Returns the cluster's revision. It needs permission only for the range. */
+  public long revision(KeyRange range) throws IOException, InterruptedException {
+    RangeRequest first = RangeRequest.newBuilder().setKey(range.key()).setCountOnly(true).build();
+    return call(Kind.LINEARIZABLE_READ, KVGrpc.getRangeMethod(), first).getHeader().getRevision();
   }
 
   /** Prefers an endpoint that has not failed yet, so that a fast but isolated member is skipped. */

@@ -52,7 +52,7 @@ public final class StandbyCommand extends ClientCommand {
   }
 
   @Override
-  int run(Printer printer) throws IOException, InterruptedException {
+  protected int run(Printer printer) throws IOException, InterruptedException {
     if (action.equals("follow")) {
       allowForComparison(this);
     } else if (!action.equals("status")) {

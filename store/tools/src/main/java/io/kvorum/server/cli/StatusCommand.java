@@ -44,7 +44,7 @@ public final class StatusCommand extends EachMemberCommand {
   }
 
   @Override
-  int run(Printer printer) throws IOException, InterruptedException {
+  protected int run(Printer printer) throws IOException, InterruptedException {
     try (Session session = open()) {
       Replies<StatusResponse> replies =
           askAll(session, MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());

@@ -70,7 +70,7 @@ public final class TopCommand extends ClientCommand {
   }
 
   @Override
-  int run(Printer printer) throws IOException, InterruptedException {
+  protected int run(Printer printer) throws IOException, InterruptedException {
     TopRequest request = request();
     try (Session session = open()) {
       while (true) {

@@ -68,7 +68,7 @@ public final class UsageCommand extends ClientCommand {
   }
 
   @Override
-  int run(Printer printer) throws IOException, InterruptedException {
+  protected int run(Printer printer) throws IOException, InterruptedException {
     if (depth < 1 || limit < 1) {
       throw new IllegalArgumentException("--depth and --limit must be at least 1");
     }

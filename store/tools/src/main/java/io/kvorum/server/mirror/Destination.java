@@ -8,6 +8,7 @@ import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.protocol.etcdserverpb.TxnResponse;
+import io.kvorum.server.cli.KeyRange;
 import io.kvorum.server.quota.PrefixText;
 import java.io.IOException;
 
@@ -45,8 +46,8 @@ final class Destination {
   }
 
   /** Live keys in a range, the position left out. */
-  long count(Span span) throws IOException, InterruptedException {
-    RangeRequest request = RangeRequest.newBuilder().setKey(span.from()).setRangeEnd(span.to()).setCountOnly(true).build();
+  long count(KeyRange span) throws IOException, InterruptedException {
+    RangeRequest request = RangeRequest.newBuilder().setKey(span.key()).setRangeEnd(span.end()).setCountOnly(true).build();
     return remote.kv(kv -> kv.range(request)).getCount() - (position != null && span.contains(positionKey) ? 1 : 0);
   }
 

@@ -16,6 +16,9 @@ import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.protocol.mvccpb.KeyValue;
+import io.kvorum.server.cli.KeyRange;
+import io.kvorum.server.cli.KeyReader;
+import io.kvorum.server.quota.PrefixText;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Duration;
@@ -36,7 +39,6 @@ import java.util.function.LongSupplier;
  * </ol>
  */
 final class Mirror {
-  private static final int PAGE_KEYS = 64;
   private static final Duration ASK_INTERVAL = Duration.ofSeconds(1);
   private static final long NOTE_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long TELL_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -45,7 +47,7 @@ final class Mirror {
   private final Remote other;
   private final Destination destination;
   private final MirroredLeases leases;
-  private final Span span;
+  private final KeyRange span;
   private final boolean untilCaughtUp;
   private final PrintStream err;
   private final LongSupplier nanoTime;
@@ -65,7 +67,7 @@ final class Mirror {
    * @param untilCaughtUp end once the destination has all that the source had when this began
    * @param err where to tell how far it is
    */
-  Mirror(Remote source, Remote target, Span span, ByteString positionKey, boolean untilCaughtUp, PrintStream err, LongSupplier nanoTime) {
+  Mirror(Remote source, Remote target, KeyRange span, ByteString positionKey, boolean untilCaughtUp, PrintStream err, LongSupplier nanoTime) {
     this.source = source;
     this.other = target;
     this.destination = new Destination(target, positionKey);
@@ -104,7 +106,29 @@ final class Mirror {
       copy();
     }
     follow();
+    compareKeys();
     return reached;
+  }
+
+  /** The position says only what the mirror wrote, and not what others have done to the destination since. */
+  private void compareKeys() throws IOException, InterruptedException, GapException {
+    KeyReader wanted = new KeyReader(source::kv, span, reached);
+    KeyReader copied = new KeyReader(other::kv, span, 0);
+    for (KeyValue here = next(wanted), there = next(copied); here != null || there != null; here = next(wanted), there = next(copied)) {
+      boolean same = here != null && there != null && here.getKey().equals(there.getKey()) && here.getValue().equals(there.getValue());
+      if (!same || (there.getLease() != here.getLease() && there.getLease() != leases.forKey(here.getLease()))) {
+        throw new GapException("the destination differs from revision " + reached + " of the source at or before the key " + PrefixText.of((here == null ? there : here).getKey())
+            + "; start again with an empty destination and no position key, or repair it with kvorum undo --from-endpoints");
+      }
+      tell("comparing");
+    }
+  }
+
+  private KeyValue next(KeyReader keys) throws IOException, InterruptedException, GapException {
+    KeyValue pair = keys.next();
+    checkHistory();
+    leases.keepAlive();
+    return pair != null && isPosition(pair) ? next(keys) : pair;
   }
 
   private Position begin(long from, RangeResponse look) throws IOException, InterruptedException, GapException {
@@ -122,7 +146,7 @@ final class Mirror {
       throw new GapException("the destination already holds " + keys + " keys in this range and no position of a mirror; use an empty destination, or --from-revision after an import");
     }
     err.println("mirror: copying " + look.getCount() + " keys as of revision " + sourceRevision);
-    return Position.copy(cluster, sourceRevision, span.from());
+    return Position.copy(cluster, sourceRevision, span.key());
   }
 
   /** The destination must be the source as it was then. Not when one was compacted further than the other: their hashes then leave out different rows. */
@@ -166,38 +190,23 @@ final class Mirror {
 
   /** A linearizable count of the source's keys. */
   private RangeResponse look() throws IOException, InterruptedException {
-    return source.kv(kv -> kv.range(RangeRequest.newBuilder().setKey(span.from()).setRangeEnd(span.to()).setCountOnly(true).build()));
+    return source.kv(kv -> kv.range(RangeRequest.newBuilder().setKey(span.key()).setRangeEnd(span.end()).setCountOnly(true).build()));
   }
 
   private void copy() throws IOException, InterruptedException, GapException {
-    boolean more = true;
-    while (more) {
-      RangeResponse page = page();
-      checkHistory();
-      Position after = position;
-      for (KeyValue pair : page.getKvsList()) {
+    KeyReader keys = new KeyReader(source::kv, new KeyRange(position.next(), span.end()), position.revision());
+    Position after = position;
+    try {
+      for (KeyValue pair = next(keys); pair != null; pair = next(keys)) {
         if (!batch.takes(pair)) {
           commit(after);
+          tell("copying, " + keys.left() + " keys left");
         }
-        if (!isPosition(pair)) {
-          batch.put(pair, leases.forKey(pair.getLease()));
-          changes++;
-        }
-        after = after.copiedUpTo(Span.after(pair.getKey()));
+        batch.put(pair, leases.forKey(pair.getLease()));
+        changes++;
+        after = after.copiedUpTo(KeyRange.after(pair.getKey()));
       }
-      commit(after);
-      leases.keepAlive();
-      tell("copying, " + (page.getCount() - page.getKvsCount()) + " keys left");
-      more = page.getMore();
-    }
-    commit(position.at(position.revision()));
-  }
-
-  private RangeResponse page() throws IOException, InterruptedException, GapException {
-    RangeRequest request =
-        RangeRequest.newBuilder().setKey(position.next()).setRangeEnd(span.to()).setRevision(position.revision()).setLimit(PAGE_KEYS).build();
-    try {
-      return source.kv(kv -> kv.range(request));
+      commit(after.at(after.revision()));
     } catch (Remote.RefusedException refused) {
       if (refused.is(EtcdError.COMPACTED)) {
         throw new GapException("revision " + position.revision() + " was compacted at the source before it was copied; start again with an empty destination");
@@ -213,7 +222,7 @@ final class Mirror {
   private void follow() throws IOException, InterruptedException, GapException {
     while (reached < target) {
       try (BlockingWatch watch = source.watch()) {
-        watch.create(WatchCreateRequest.newBuilder().setKey(span.from()).setRangeEnd(span.to()).setStartRevision(reached + 1).setProgressNotify(true).build());
+        watch.create(WatchCreateRequest.newBuilder().setKey(span.key()).setRangeEnd(span.end()).setStartRevision(reached + 1).setProgressNotify(true).build());
         while (reached < target && take(watch)) {
           source.worked();
         }

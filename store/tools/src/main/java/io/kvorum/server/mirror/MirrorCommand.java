@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.client.ConnectionFlag;
 import io.kvorum.client.ConnectionSettings;
 import io.kvorum.server.cli.ConnectionOptions;
+import io.kvorum.server.cli.KeyRange;
 import io.kvorum.server.config.ArgumentBytes;
 import io.kvorum.server.standby.DivergedException;
 import java.io.IOException;
@@ -83,14 +84,6 @@ public final class MirrorCommand implements Callable<Integer> {
   private final PrintStream err;
   private final Map<String, String> environment;
 
-  /**
-   * @param out the result
-   * @param err progress
-   */
-  public MirrorCommand(PrintStream out, PrintStream err) {
-    this(out, err, Map.of());
-  }
-
   /** Creates the command with variables that may describe the source. */
   public MirrorCommand(PrintStream out, PrintStream err, Map<String, String> environment) {
     this.out = out;
@@ -130,7 +123,7 @@ public final class MirrorCommand implements Callable<Integer> {
           new Mirror(
               reading,
               writing,
-              Span.prefix(prefix),
+              KeyRange.prefix(prefix),
               ByteString.copyFrom(ArgumentBytes.of(positionKey)),
               untilCaughtUp,
               err,

@@ -13,6 +13,7 @@ import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveResponse;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
+import io.kvorum.server.cli.KeyRange;
 import io.kvorum.server.quota.PrefixText;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -64,7 +65,7 @@ final class MirroredLeases {
    * @param position where the destination stands
    * @throws GapException when one that should be there expired while nobody mirrored, and took keys along
    */
-  void adopt(Position position, Span span) throws IOException, InterruptedException, GapException {
+  void adopt(Position position, KeyRange span) throws IOException, InterruptedException, GapException {
     Set<Long> there = ids(destination);
     for (long id : ids(source)) {
       LeaseTimeToLiveResponse live = look(id);

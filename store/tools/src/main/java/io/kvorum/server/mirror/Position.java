@@ -1,6 +1,7 @@
 package io.kvorum.server.mirror;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.server.cli.KeyRange;
 import java.util.HexFormat;
 
 /**
@@ -37,13 +38,13 @@ record Position(long source, boolean copying, long revision, ByteString next, lo
   }
 
   /** Returns this position with a record of the prefix, for which only a finished copy has room. */
-  Position within(Span span) {
-    return copying ? this : new Position(source, false, revision, span.from(), step);
+  Position within(KeyRange span) {
+    return copying ? this : new Position(source, false, revision, span.key(), step);
   }
 
   /** False if the span is known to have keys that the mirror has left out up to this position. */
-  boolean mayCover(Span span) {
-    return copying ? span.contains(next) : next.equals(Span.prefix("").from()) || span.from().startsWith(next);
+  boolean mayCover(KeyRange span) {
+    return copying ? span.contains(next) : next.equals(KeyRange.prefix("").key()) || span.key().startsWith(next);
   }
 
   private long nextStep() {

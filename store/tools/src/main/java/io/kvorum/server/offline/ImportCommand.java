@@ -82,14 +82,6 @@ public final class ImportCommand implements Callable<Integer> {
   private final PrintStream err;
   private final Map<String, String> environment;
 
-  /**
-   * @param out the result
-   * @param err progress
-   */
-  public ImportCommand(PrintStream out, PrintStream err) {
-    this(out, err, Map.of());
-  }
-
   /** @param environment where the credentials of a bucket come from */
   public ImportCommand(PrintStream out, PrintStream err, Map<String, String> environment) {
     this.out = out;

@@ -4,7 +4,6 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.kvorum.client.LimitedInput;
 import io.kvorum.files.CheckedFiles;
-import io.kvorum.mvcc.FailPoint;
 import io.kvorum.protocol.internal.MachineState;
 import io.kvorum.server.auth.RootPassword;
 import io.kvorum.server.backup.DiskFullErrors;
@@ -137,7 +136,7 @@ public final class RestoreCommand extends RepositoryCommand {
     if (walDir != null && CheckedFiles.isDirectory(walDir) && DataDirectory.hasVisibleFiles(walDir)) {
       throw new DataDirectory.RefusedException("--wal-dir " + walDir + " is not empty");
     }
-    try (Repository repository = Repository.open(destination.open(environment, FailPoint.NONE), destination.key(), destination.settings(FailPoint.NONE))) {
+    try (Repository repository = destination.read(environment)) {
       Selection selection = Selection.of(repository, id, latest, cluster, revision, time, err);
       err.println("restore: reading backup " + selection.chain().last().id() + " of " + selection.history().name());
       try (ProgressPorts ports = ProgressPorts.ofCommand(Activity.RESTORING, environment);

@@ -222,7 +222,7 @@ class HistoryBackupTest {
       }
     }
     PrintStream nowhere = new PrintStream(OutputStream.nullOutputStream());
-    CommandLine command = new CommandLine(new ImportCommand(nowhere, nowhere));
+    CommandLine command = new CommandLine(new ImportCommand(nowhere, nowhere, Map.of()));
     assertThat(command.execute(file.toString(), "--data-dir=" + temp.resolve("b"), "--name=m0"))
         .isZero();
     try (var member = address.start(temp.resolve("b"))) {

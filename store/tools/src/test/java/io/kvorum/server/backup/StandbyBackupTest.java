@@ -213,7 +213,7 @@ class StandbyBackupTest {
                 .execute(temp.resolve("standby").toString(), file))
         .isZero();
     assertThat(
-            new CommandLine(new ImportCommand(System.out, System.err))
+            new CommandLine(new ImportCommand(System.out, System.err, Map.of()))
                 .execute(file, "--data-dir=" + directory))
         .isZero();
     servesOnly(directory, keys);

@@ -45,7 +45,9 @@ class WrongInputTest {
   private String importing(Path input) {
     ByteArrayOutputStream printed = new ByteArrayOutputStream();
     PrintStream out = new PrintStream(printed, true, UTF_8);
-    assertThat(new CommandLine(new ImportCommand(out, out)).execute(input.toString(), dataDir))
+    assertThat(
+            new CommandLine(new ImportCommand(out, out, Map.of()))
+                .execute(input.toString(), dataDir))
         .isEqualTo(1);
     assertThat(temp.resolve("new data")).doesNotExist();
     return printed.toString(UTF_8).strip();

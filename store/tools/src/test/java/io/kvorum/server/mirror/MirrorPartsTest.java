@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.protocol.mvccpb.KeyValue;
+import io.kvorum.server.cli.KeyRange;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -30,13 +31,13 @@ class MirrorPartsTest {
 
   @Test
   void a_prefix_is_the_range_of_what_begins_so() {
-    assertThat(Span.prefix("a/")).isEqualTo(new Span(copyFromUtf8("a/"), copyFromUtf8("a0")));
-    assertThat(Span.prefix("").contains(copyFromUtf8("anything"))).isTrue();
-    assertThat(Span.prefix("a/").contains(copyFromUtf8("a/"))).isTrue();
-    assertThat(Span.prefix("a/").contains(copyFromUtf8("a/zz"))).isTrue();
-    assertThat(Span.prefix("a/").contains(copyFromUtf8("a0"))).isFalse();
-    assertThat(Span.prefix("a/").contains(copyFromUtf8("a"))).isFalse();
-    assertThat(Span.after(copyFromUtf8("a")).toByteArray()).containsExactly('a', 0);
+    assertThat(KeyRange.prefix("a/")).isEqualTo(new KeyRange(copyFromUtf8("a/"), copyFromUtf8("a0")));
+    assertThat(KeyRange.prefix("").contains(copyFromUtf8("anything"))).isTrue();
+    assertThat(KeyRange.prefix("a/").contains(copyFromUtf8("a/"))).isTrue();
+    assertThat(KeyRange.prefix("a/").contains(copyFromUtf8("a/zz"))).isTrue();
+    assertThat(KeyRange.prefix("a/").contains(copyFromUtf8("a0"))).isFalse();
+    assertThat(KeyRange.prefix("a/").contains(copyFromUtf8("a"))).isFalse();
+    assertThat(KeyRange.after(copyFromUtf8("a")).toByteArray()).containsExactly('a', 0);
   }
 
   @Test

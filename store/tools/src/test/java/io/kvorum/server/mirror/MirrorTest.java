@@ -28,6 +28,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -84,7 +85,7 @@ class MirrorTest {
   }
 
   private int mirror(String... more) {
-    CommandLine line = new CommandLine(new MirrorCommand(new PrintStream(new ByteArrayOutputStream()), new PrintStream(err, true, UTF_8)));
+    CommandLine line = new CommandLine(new MirrorCommand(new PrintStream(new ByteArrayOutputStream()), new PrintStream(err, true, UTF_8), Map.of()));
     line.setExecutionExceptionHandler(
         (failure, ignored, parsed) -> {
           err.writeBytes(String.valueOf(failure.getMessage()).getBytes(UTF_8));
@@ -211,7 +212,7 @@ class MirrorTest {
     put("k001", "later", 0);
     put("k100", "later", 55);
     PrintStream nowhere = new PrintStream(OutputStream.nullOutputStream());
-    assertThat(new CommandLine(new ImportCommand(nowhere, nowhere)).execute(file.toString(), "--data-dir", temp.resolve("target").toString(), "--name", "m0")).isZero();
+    assertThat(new CommandLine(new ImportCommand(nowhere, nowhere, Map.of())).execute(file.toString(), "--data-dir", temp.resolve("target").toString(), "--name", "m0")).isZero();
     target = new LoneMember(temp.resolve("target"));
 
     assertThat(mirror("--until-caught-up", "--from-revision", Long.toString(saved + 1))).isEqualTo(1);

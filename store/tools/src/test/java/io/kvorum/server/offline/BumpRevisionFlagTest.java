@@ -17,7 +17,8 @@ class BumpRevisionFlagTest {
   void restoreAndImportAcceptBothNames(String flag) {
     assertThat(bump(new RestoreCommand(discard, discard, Map.of()), "--destination=d", flag))
         .isEqualTo(7);
-    assertThat(bump(new ImportCommand(discard, discard), "snapshot.db", flag)).isEqualTo(7);
+    assertThat(bump(new ImportCommand(discard, discard, Map.of()), "snapshot.db", flag))
+        .isEqualTo(7);
   }
 
   private static long bump(Object command, String... arguments) {

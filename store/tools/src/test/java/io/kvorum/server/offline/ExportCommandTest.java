@@ -19,6 +19,7 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -69,7 +70,7 @@ public class ExportCommandTest {
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(temp.resolve("stopped.db")))).isEqualTo("rw-------");
     assertThat(temp.resolve("stopped.db.part")).doesNotExist();
 
-    assertThat(new CommandLine(new ImportCommand(new PrintStream(out), new PrintStream(err))).execute(temp.resolve("killed.db").toString(), "--data-dir", temp.resolve("again").toString()))
+    assertThat(new CommandLine(new ImportCommand(new PrintStream(out), new PrintStream(err), Map.of())).execute(temp.resolve("killed.db").toString(), "--data-dir", temp.resolve("again").toString()))
         .isZero();
     try (LoneMember again = new LoneMember(temp.resolve("again"))) {
       assertThat(hash(again).getHash()).isEqualTo(expected.getHash());

@@ -1,0 +1,198 @@
+package io.kvorum.server.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonParser;
+import io.grpc.Status;
+import io.kvorum.protocol.etcdserverpb.LeaseGrantRequest;
+import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
+import io.kvorum.protocol.etcdserverpb.LeaseRevokeRequest;
+import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
+import io.kvorum.protocol.etcdserverpb.SnapshotRequest;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.function.LongConsumer;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class UndoCommandTest {
+  private static final String UNDO = "undo p/ --prefix --rev=4";
+  private static final String GOOD = "{p/a=1, p/b=2, p/c=3}";
+  private static final String BAD = "{p/b=bad, p/c=3, p/d=bad}";
+
+  @TempDir Path temp;
+  private UndoWorld world;
+
+  @BeforeEach
+  void damage() throws Exception {
+    world = new UndoWorld(temp.resolve("member"), "--max-txn-ops=8", "--max-request-bytes=100000");
+    world.put("p/a", "1");
+    world.put("p/b", "2");
+    world.put("p/c", "3");
+    world.delete("p/a");
+    world.put("p/b", "bad");
+    world.put("p/d", "bad");
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    world.close();
+  }
+
+  private void assertHolds(String prefix, String values) {
+    assertThat(world.values(prefix, 0)).hasToString(values);
+  }
+
+  @Test
+  void thePrintedCommandsApplyInOneRevisionAndUndoThat() throws Exception {
+    String preview = world.run(UNDO).output();
+    assertThat(preview).contains("revision 4 of", "create p/a\nchange p/b\ndelete p/d", "(atomic)");
+    assertHolds("p/", BAD);
+    String done = world.runPrinted(preview).output();
+    assertThat(world.values("p/", 8)).hasToString(GOOD);
+    world.runPrinted(done).output();
+    assertHolds("p/", BAD);
+  }
+
+  @Test
+  void writesAfterThePreviewAreKeptEvenIfTheyLeaveNoKey() throws Exception {
+    String preview = world.run(UNDO).output();
+    world.put("p/a", "brief");
+    world.delete("p/a");
+    world.put("p/b", "new");
+    CommandRun run = world.runPrinted(preview);
+    assertThat(run.error(3)).contains("written after revision 7");
+    assertThat(run.out()).contains("conflict p/a\nconflict p/b");
+    assertHolds("p/", "{p/b=new, p/c=3}");
+  }
+
+  @Test
+  void aDeletionAfterALostResponseIsKept() throws Exception {
+    world.interveneOnce(
+        txn -> {
+          world.kv.txn(txn);
+          world.delete("p/a");
+          throw Status.UNAVAILABLE.asRuntimeException();
+        });
+    assertThat(world.run(UNDO + " --apply").error(3)).contains("1 of the keys");
+    assertHolds("p/", "{p/b=2, p/c=3}");
+  }
+
+  @Test
+  void aCompactionDoesNotStopARunThatHasBegunToWrite() throws Exception {
+    world.interveneOnce(
+        txn -> {
+          world.compact();
+          return world.kv.txn(txn);
+        });
+    assertThat(world.run(UNDO + " --apply --max-txn-ops=1").output()).contains("not atomic");
+    assertHolds("p/", GOOD);
+    assertThat(world.run(UNDO).error(1)).contains("--from-backup");
+    assertThat(world.run(UNDO + " --base-rev=7").error(2)).contains("since --base-rev");
+  }
+
+  @Test
+  void onlyAChangeThatIsNotAtomicIsSplitForLowerLimits() throws Exception {
+    for (int i = 0; i < 20; i++) {
+      world.put("q/" + i, "v".repeat(40_000));
+    }
+    String large = "q/" + "k".repeat(2_000);
+    long good = world.put(large, "v".repeat(97_000));
+    world.delete("q/");
+    String undo = "undo q/ --prefix --apply --rev=" + good;
+    assertThat(world.run(undo).error(1)).contains("--max-txn-ops");
+    assertHolds("q/", "{}");
+    assertThat(world.run(undo + " --max-txn-ops=20").error(3)).contains("--max-request-bytes");
+    assertThat(world.values("q/", 0).keySet()).hasSize(20).doesNotContain(large);
+  }
+
+  @Test
+  void deletionsMakeRoomUnderAQuota() throws Exception {
+    world.member.awaitFeatureLevel();
+    world.run("quota set p/ --max-keys=3").output();
+    world.run(UNDO + " --apply --max-txn-ops=1").output();
+    assertHolds("p/", GOOD);
+    assertThat(world.run("undo p/a --rev=4 --to=p/z --apply").error(1)).contains("quota exceeded");
+  }
+
+  @Test
+  void leasedKeysComeAndGoOnlyOnRequest() throws Exception {
+    var leases = LeaseGrpc.newBlockingStub(world.member.channel);
+    LongConsumer grant =
+        id -> leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(600).build());
+    LongStream.of(1, 2, 3).forEach(grant);
+    world.put("l/ended", "v", 1);
+    world.put("l/reused", "v", 2);
+    String undo = "undo l/ --prefix --apply --rev=" + world.put("l/kept", "v", 3);
+    LongStream.of(1, 2)
+        .forEach(id -> leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
+    grant.accept(2);
+    world.put("l/kept", "bad", 3);
+    world.put("l/lock", "v", 3);
+
+    assertThat(world.run(undo).output()).contains("leased l/ended", "leased l/lock");
+    assertHolds("l/", "{l/kept=v@3, l/lock=v@3}");
+    world.run(undo + " --leases=live").output();
+    assertHolds("l/", "{l/kept=v@3, l/reused=v@2}");
+    world.run(undo + " --leases=all").output();
+    assertHolds("l/", "{l/ended=v, l/kept=v@3, l/reused=v@2}");
+    world.run(undo + " --leases=all --to=m/ --from-endpoints=" + world.member.url).output();
+    assertHolds("m/", "{m/ended=v, m/kept=v, m/reused=v}");
+  }
+
+  @Test
+  void slipsOfTheHandDeleteNothing() throws Exception {
+    assertThat(world.run("undo typo/ --prefix --to=p/ --rev=4 --apply").error(2))
+        .contains("no such key");
+    assertThat(world.run("undo  --prefix --rev=4 --apply").error(2)).contains("--all-keys");
+    assertThat(world.run(UNDO + " --to=p --apply").error(2)).contains("would be deleted");
+    assertThat(world.run(UNDO + " --base-rev=99 --apply").error(2)).contains("ahead");
+    assertHolds("", BAD);
+    world.run(UNDO + " --to=p/old/ --apply").output();
+    assertHolds("p/old/", "{p/old/a=1, p/old/b=2, p/old/c=3}");
+  }
+
+  @Test
+  void theOutputHasNoSecretsAndNoControlCharacters() throws Exception {
+    String undo = "undo p/a --rev=4 --to=\033' --user=me:secret";
+    assertThat(world.run(undo).output())
+        .contains("kvorum undo p/a --to=$'\\033\\'' --user=me --rev=4")
+        .doesNotContain("secret", "\033");
+    world.environment.put("KVORUM_UNDO_COMMAND", "kubectl kvorum undo demo");
+    var summary =
+        JsonParser.parseString(world.run(undo + " -w json").output().lines().toList().getLast());
+    assertThat(summary.getAsJsonObject().get("apply").getAsString())
+        .startsWith("kubectl kvorum undo demo p/a --to")
+        .doesNotContain("--user");
+  }
+
+  @Test
+  void aBackupAndASnapshotServeAfterACompaction() throws Exception {
+    world.run("backup --destination=" + temp.resolve("backups")).output();
+    try (OutputStream out = Files.newOutputStream(temp.resolve("db"))) {
+      var parts =
+          MaintenanceGrpc.newBlockingStub(world.member.channel)
+              .snapshot(SnapshotRequest.getDefaultInstance());
+      while (parts.hasNext()) {
+        parts.next().getBlob().writeTo(out);
+      }
+    }
+    world.delete("p/");
+    world.compact();
+    Path scratch = Files.createDirectory(temp.resolve("scratch"));
+    Files.createFile(
+        Files.createDirectory(scratch.resolve("kvorum-undo-1234567890123456")).resolve("lock"));
+    String undo = "undo p/ --prefix --scratch=" + scratch;
+    world
+        .runPrinted(world.run(undo + " --from-backup=" + temp.resolve("backups")).output())
+        .output();
+    assertHolds("p/", BAD);
+    world.run(undo + " --rev=4 --apply --from-snapshot=" + temp.resolve("db")).output();
+    assertHolds("p/", GOOD);
+    assertThat(scratch).isEmptyDirectory();
+  }
+}

@@ -1,0 +1,40 @@
+package io.kvorum.server.undo;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.client.ConnectionFlag;
+import io.kvorum.client.ShellWords;
+import io.kvorum.server.config.ArgumentBytes;
+import io.kvorum.server.quota.PrefixText;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** Writes commands for a shell, with the options of the present one but without its secrets. */
+record CommandText(CommandSpec spec, Map<String, String> environment) {
+  /** Returns a command with the connection flags, the options that are kept, and more words. */
+  String of(String key, Predicate<String> kept, String more) {
+    String launcher = environment.getOrDefault("KVORUM_UNDO_COMMAND", "");
+    StringBuilder text = new StringBuilder(launcher.isEmpty() ? spec.name() : launcher);
+    text.append(key.startsWith("-") ? "" : " " + quote(key));
+    for (var option : spec.commandLine().getParseResult().matchedOptionsSet()) {
+      String name = option.longestName();
+      boolean connects = Stream.of(ConnectionFlag.values()).anyMatch(f -> f.option().equals(name));
+      boolean secret = name.endsWith("-password") || name.endsWith("-token");
+      if (secret || !(connects ? launcher.isEmpty() : kept.test(name))) {
+        continue;
+      }
+      for (String value : option.originalStringValues()) {
+        String shown = name.endsWith("-user") ? value.split(":", 2)[0] : value;
+        text.append(
+            " " + name + (Boolean.TRUE.equals(option.getValue()) ? "" : "=" + quote(shown)));
+      }
+    }
+    return text + more + (key.startsWith("-") ? " -- " + quote(key) : "");
+  }
+
+  private static String quote(String word) {
+    String escaped = PrefixText.of(ByteString.copyFrom(ArgumentBytes.of(word)));
+    return escaped.contains("\\") ? "$'" + escaped + "'" : ShellWords.quote(escaped);
+  }
+}

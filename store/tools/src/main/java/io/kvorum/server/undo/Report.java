@@ -1,0 +1,53 @@
+package io.kvorum.server.undo;
+
+import com.google.gson.JsonObject;
+import com.google.protobuf.ByteString;
+import io.kvorum.server.cli.Printer;
+import java.io.IOException;
+import java.util.Base64;
+import java.util.Locale;
+import java.util.stream.Stream;
+
+/** Prints what happens to each key, as lines of text or of JSON, and counts the keys. */
+final class Report {
+  enum Action {
+    CREATE,
+    CHANGE,
+    DELETE,
+    LEASED,
+    CONFLICT,
+    OVERSIZED
+  }
+
+  private final Printer printer;
+  private final JsonObject summary = new JsonObject();
+
+  Report(Printer printer, long revision) {
+    this.printer = printer;
+    summary.addProperty("revision", revision);
+    Stream.of(Action.values()).forEach(action -> summary.addProperty(word(action), 0));
+  }
+
+  void key(Action action, ByteString key) throws IOException {
+    summary.addProperty(word(action), count(action) + 1);
+    JsonObject json = new JsonObject();
+    json.addProperty("action", word(action));
+    json.addProperty("key", Base64.getEncoder().encodeToString(key.toByteArray()));
+    printer.line(printer.isJson() ? json : word(action) + " " + printer.prefix(key));
+  }
+
+  long count(Action action) {
+    return summary.get(word(action)).getAsLong();
+  }
+
+  /** Prints a sentence, or else the summary so far with one more field. */
+  void say(String sentence, String field, String value) throws IOException {
+    summary.addProperty(field, value);
+    printer.line(printer.isJson() ? summary : sentence);
+    printer.flush();
+  }
+
+  private static String word(Action action) {
+    return action.name().toLowerCase(Locale.ROOT);
+  }
+}

@@ -1,0 +1,57 @@
+package io.kvorum.server.undo;
+
+import io.grpc.StatusRuntimeException;
+import io.kvorum.client.Address;
+import io.kvorum.protocol.mvccpb.KeyValue;
+import io.kvorum.protocol.v1.RevisionAtRequest;
+import io.kvorum.protocol.v1.TimesGrpc;
+import io.kvorum.protocol.v1.TimesOfRequest;
+import io.kvorum.server.cli.KeyRange;
+import io.kvorum.server.cli.Session;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.util.List;
+
+/** The keys to restore, at one revision. Its time is 0 if it is unknown. */
+record Source(String name, long revision, long timeMillis, Keys keys) {
+  interface Keys {
+    /** Returns the next pair in key order, or null after the last. */
+    KeyValue next() throws IOException, InterruptedException;
+  }
+
+  /** Reads a cluster at a time, or else at a revision, or else as it is. 0 means not given. */
+  static Source live(String name, Session session, KeyRange range, long revision, long millis)
+      throws IOException, InterruptedException {
+    if (millis == 0) {
+      long at = revision > 0 ? revision : session.revision(range);
+      return new Source(name, at, timeOf(session, at), session.keys(range, at)::next);
+    }
+    var request = RevisionAtRequest.newBuilder().setTimeMillis(millis).build();
+    var method = TimesGrpc.getRevisionAtMethod();
+    String why = "";
+    // Each member has its own index of times, and etcd has none.
+    for (Address member : session.endpoints()) {
+      try {
+        var found = session.call(List.of(member), Session.Kind.LINEARIZABLE_READ, method, request);
+        long at = found.getRevision();
+        if (at > 0) {
+          return new Source(name, at, found.getTimeMillis(), session.keys(range, at)::next);
+        }
+        why = found.getUnknownReason();
+      } catch (StatusRuntimeException | ConnectException failed) {
+        why = member + " returns no times (" + failed.getMessage() + ")";
+      }
+    }
+    throw new IOException("the revision at --time is unknown because " + why + "; give --rev");
+  }
+
+  private static long timeOf(Session session, long at) throws IOException, InterruptedException {
+    var request = TimesOfRequest.newBuilder().addRevisions(at).build();
+    var method = TimesGrpc.getTimesOfMethod();
+    try {
+      return session.call(Session.Kind.LOCAL_READ, method, request).getTimesMillis(0);
+    } catch (StatusRuntimeException unknown) {
+      return 0;
+    }
+  }
+}

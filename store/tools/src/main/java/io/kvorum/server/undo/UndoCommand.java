@@ -1,0 +1,229 @@
+package io.kvorum.server.undo;
+
+import com.google.protobuf.ByteString;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.client.EtcdError;
+import io.kvorum.client.PointInTime;
+import io.kvorum.server.base.ScratchDirectory;
+import io.kvorum.server.cli.ClientCommand;
+import io.kvorum.server.cli.CommandContext;
+import io.kvorum.server.cli.ConnectionOptions;
+import io.kvorum.server.cli.KeyRange;
+import io.kvorum.server.cli.Printer;
+import io.kvorum.server.cli.Session;
+import io.kvorum.server.config.ArgumentBytes;
+import io.kvorum.server.migrate.Progress;
+import io.kvorum.server.undo.Report.Action;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code kvorum undo}. It saves its plan before it writes, so no compaction stops it halfway. */
+@Command(
+    name = "undo",
+    description = "Puts a key or a prefix back as it was. Without --apply, it only previews.")
+public final class UndoCommand extends ClientCommand {
+  private static final int INCOMPLETE = 3;
+  private static final Set<String> PINNED =
+      Set.of("--time", "--rev", "--id", "--base-rev", "--apply");
+  private static final Set<String> OF_TARGET =
+      Set.of("--prefix", "--all-keys", "--leases", "--max-txn-ops", "--scratch");
+
+  @Parameters(paramLabel = "KEY", description = "the key or prefix in the source")
+  private String key;
+
+  @Option(names = "--prefix", description = "restore all keys that begin with KEY")
+  private boolean prefix;
+
+  @Option(names = "--time", paramLabel = "TIME", description = "go back to " + PointInTime.FORMS)
+  private String time;
+
+  @Option(names = "--rev", paramLabel = "N", description = "go back to this revision")
+  private long revision;
+
+  @Option(names = "--apply", description = "make the changes")
+  private boolean apply;
+
+  @Option(names = "--base-rev", paramLabel = "N", description = "keep writes after this revision")
+  private long base;
+
+  @Option(names = "--to", paramLabel = "KEY", description = "write to this key or prefix instead")
+  private String to;
+
+  @Option(names = "--leases", paramLabel = "MODE", description = "skip (default), live or all")
+  private Planner.Leases leases = Planner.Leases.SKIP;
+
+  @Option(names = "--allow-empty", description = "delete the keys if the source has none of them")
+  private boolean allowEmpty;
+
+  @Option(names = "--all-keys", description = "accept the empty prefix, which covers all keys")
+  private boolean allKeys;
+
+  @Option(names = "--max-txn-ops", paramLabel = "N", description = "keys per transaction (128)")
+  private int opsMax = 128;
+
+  @Option(names = "--scratch", paramLabel = "DIR", description = "directory for temporary files")
+  private Path scratch = Path.of(System.getProperty("java.io.tmpdir"));
+
+  @Mixin private SavedStore saved;
+  private ConnectionOptions other;
+  private CommandText commands;
+  private KeyRange target;
+
+  public UndoCommand(CommandContext shell) {
+    super(shell);
+  }
+
+  @Spec
+  void addSourceFlags(CommandSpec command) {
+    commands = new CommandText(command, shell.environment());
+    other =
+        new ConnectionOptions(
+            command, flag -> new String[] {"--from" + flag.option().substring(1)}, Map.of());
+  }
+
+  @Override
+  protected int run(Printer printer) throws IOException, InterruptedException {
+    to = to == null ? key : to;
+    target = KeyRange.of(to, null, prefix, false);
+    boolean remote = other.given().namesCluster();
+    long files = Stream.of(saved.backup, saved.snapshot).filter(file -> file != null).count();
+    boolean own = !remote && files == 0;
+    refuse(files > (remote ? 0 : 1), "give only one source: a backup, a snapshot or a cluster");
+    refuse(saved.id != null && saved.backup == null, "--id needs --from-backup");
+    refuse(revision < 0 || base < 0 || opsMax < 1, "revisions and --max-txn-ops must be above 0");
+    refuse(time == null ? own && revision == 0 : revision > 0, "give either --time or --rev");
+    refuse(prefix && to.isEmpty() && !allKeys, "the prefix is empty; confirm it with --all-keys");
+    boolean covers = own && prefix && key.startsWith(to) && !key.equals(to);
+    refuse(covers, "--to contains KEY, so the source would be deleted; choose another prefix");
+    refuse(other.given().lacksPassword(), "--from-user needs --from-password-file");
+    Clock clock = Clock.system(ZoneId.systemDefault());
+    long millis =
+        time == null ? 0 : Math.max(1, PointInTime.parse("--time", time, clock).toEpochMilli());
+    KeyRange from = KeyRange.of(key, null, prefix, false);
+    try (Session session = open();
+        Session origin = remote ? open(other.given()) : session;
+        ScratchDirectory temporary = ScratchDirectory.create(scratch, "undo", shell.err());
+        SavedStore store = saved) {
+      long began = session.revision(target);
+      refuse(base > began, "--base-rev is ahead of this cluster, which is at revision " + began);
+      base = base == 0 ? began : base;
+      String name = own ? "the history" : "the other cluster";
+      Source source =
+          files > 0
+              ? store.open(shell, temporary.directory(), from, revision, millis)
+              : Source.live(name, origin, from, revision, millis);
+      Instant instant = Instant.ofEpochMilli(source.timeMillis());
+      String at =
+          source.timeMillis() > 0 ? PointInTime.format(instant, clock.getZone()) : "unknown";
+      Report report = new Report(printer, source.revision());
+      String chosen = "Source: revision " + source.revision() + " of " + source.name();
+      report.say(chosen + ", time " + at, "time", at);
+      return restore(session, source, own, temporary.directory().resolve("plan"), report);
+    } catch (StatusRuntimeException failed) {
+      if (EtcdError.COMPACTED.is(failed.getStatus())) {
+        throw new IOException("the revision is compacted; use --from-backup", failed);
+      }
+      throw failed;
+    } finally {
+      printer.flush();
+    }
+  }
+
+  private int restore(Session session, Source source, boolean own, Path plan, Report report)
+      throws IOException, InterruptedException {
+    LaterDeletions deleted = new LaterDeletions(session, target, base);
+    long now = deleted.catchUp();
+    refuse(!deleted.complete, "the writes since --base-rev are compacted or too many; omit it");
+    Planner planner = new Planner(session, base, deleted, leases, own);
+    long bytes;
+    OutputStream file = apply ? Files.newOutputStream(plan) : OutputStream.nullOutputStream();
+    try (OutputStream out = new BufferedOutputStream(file)) {
+      bytes = planner.run(renamed(source.keys()), session.keys(target, now)::next, out, report);
+    }
+    long creates = report.count(Action.CREATE);
+    long changes = report.count(Action.CHANGE);
+    long deletes = report.count(Action.DELETE);
+    long total = creates + changes + deletes;
+    boolean atomic = total <= 1 || (total <= opsMax && bytes <= PlanWriter.TXN_BYTES_MAX);
+    String mode = atomic ? "atomic" : "not atomic";
+    String counts = creates + " to create, " + changes + " to change, " + deletes + " to delete";
+    report.say(counts + " (" + mode + ")", "mode", mode);
+    if (total > 0 && !(apply && atomic)) {
+      String pins = " --rev=" + source.revision() + " --base-rev=" + base + " --apply";
+      String backup = saved.id == null ? "" : " --id=" + saved.id;
+      String again = commands.of(key, name -> !PINNED.contains(name), backup + pins);
+      String lead = apply ? "After an interruption" : "Nothing was written. To apply this";
+      report.say(lead + ", run:\n  " + again, "apply", again);
+    }
+    if (total > 0 && apply) {
+      PlanWriter writer = new PlanWriter(session, deleted, report, atomic);
+      writer.run(plan, opsMax, new Progress(shell.err(), "writing", bytes, System::nanoTime));
+      printReverse(writer, now, session, report);
+    }
+    if (!deleted.complete) {
+      warn("a compaction may have hidden that a restored key was created and deleted meanwhile");
+    }
+    warnOf(report.count(Action.LEASED), "they have or had a lease; see --leases");
+    warnOf(report.count(Action.CONFLICT), "they were written after revision " + base);
+    warnOf(report.count(Action.OVERSIZED), "the server's --max-request-bytes is too low");
+    return report.count(Action.CONFLICT) + report.count(Action.OVERSIZED) > 0 ? INCOMPLETE : 0;
+  }
+
+  private void printReverse(PlanWriter writer, long before, Session session, Report report)
+      throws IOException, InterruptedException {
+    var made = writer.revisions;
+    boolean alone = !writer.lostResponse && made.getMax() - made.getMin() + 1 == made.getCount();
+    String first = " --allow-empty --rev=" + (alone ? made.getMin() - 1 : before);
+    String last = " --base-rev=" + (alone ? made.getMax() + " --apply" : session.revision(target));
+    String back = commands.of(to, OF_TARGET::contains, first + last);
+    String lead =
+        alone ? "undo this run" : "preview undoing all writes to the keys during this run";
+    report.say("Done. To " + lead + ":\n  " + back, "undo", back);
+  }
+
+  /** Moves the keys to the target, and fails if there are none, as after a typing error. */
+  private Source.Keys renamed(Source.Keys keys) {
+    ByteString head = ByteString.copyFrom(ArgumentBytes.of(to));
+    int length = ArgumentBytes.of(key).length;
+    AtomicBoolean mayEnd = new AtomicBoolean(allowEmpty);
+    return () -> {
+      var pair = keys.next();
+      boolean none = !mayEnd.getAndSet(true) && pair == null;
+      refuse(none, "the source has no such key; check KEY and --prefix, or give --allow-empty");
+      if (pair == null) {
+        return null;
+      }
+      ByteString moved = head.concat(pair.getKey().substring(length));
+      refuse(moved.isEmpty(), "KEY itself would become the empty key; choose another --to");
+      return pair.toBuilder().setKey(moved).build();
+    };
+  }
+
+  private void warnOf(long keys, String reason) {
+    if (keys > 0) {
+      warn(keys + " of the keys stay as they are, because " + reason);
+    }
+  }
+
+  private static void refuse(boolean wrong, String message) {
+    if (wrong) {
+      throw new IllegalArgumentException(message);
+    }
+  }
+}
