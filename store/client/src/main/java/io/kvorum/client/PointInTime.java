@@ -10,8 +10,6 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** Parses and prints the times that commands take. */
 public final class PointInTime {
@@ -19,12 +17,10 @@ public final class PointInTime {
   public static final String FORMS =
       "an age such as 20m or 2d, a local time such as '2026-12-31 11:07', or RFC 3339";
 
-  private static final Pattern AGE = Pattern.compile("(?=\\d)(?:(\\d{1,4})d)?(\\d\\S*[hms])?");
-
   private PointInTime() {}
 
   /**
-   * Parses one of the {@link #FORMS}. A day has 24 hours.
+   * Parses one of the {@link #FORMS}.
    *
    * @param option names the value in errors
    * @param clock gives the present for an age, and the zone for a local time
@@ -33,11 +29,9 @@ public final class PointInTime {
   public static Instant parse(String option, String text, Clock clock) {
     LocalDateTime local;
     try {
-      Matcher age = AGE.matcher(text.trim().replaceFirst(" ago$", ""));
-      if (age.matches()) {
-        Duration rest = age.group(2) == null ? Duration.ZERO : GoValues.duration(age.group(2));
-        long days = age.group(1) == null ? 0 : Long.parseLong(age.group(1));
-        return clock.instant().minus(rest.plusDays(days));
+      String age = text.trim().replaceFirst(" ago$", "");
+      if (age.matches("\\d.*[dhms]")) {
+        return clock.instant().minus(duration(age));
       }
       String iso = text.trim().replace(' ', 'T');
       if (iso.matches("\\d{4}.*:.*[-+Zz].*")) {
@@ -51,7 +45,8 @@ public final class PointInTime {
     if (offsets.size() != 1) {
       throw new IllegalArgumentException(
           String.format(
-              "%s %s %s in the time zone %s, because the clocks change then. Add an offset, as in %s",
+              "%s %s %s in the time zone %s, because the clocks change then. Add an offset, as in"
+                  + " %s",
               option,
               text,
               offsets.isEmpty() ? "does not exist" : "occurs twice",
@@ -59,6 +54,13 @@ public final class PointInTime {
               format(local.atZone(clock.getZone()).toInstant(), clock.getZone())));
     }
     return local.toInstant(offsets.get(0));
+  }
+
+  /** Parses a duration as Go does, or a number of days of 24 hours, such as {@code 7d}. */
+  public static Duration duration(String text) {
+    return text.matches("[0-9]{1,5}d")
+        ? Duration.ofDays(Long.parseLong(text.substring(0, text.length() - 1)))
+        : GoValues.duration(text);
   }
 
   /** Prints RFC 3339 with the zone's offset, which {@link #parse} reads back in any zone. */

@@ -22,7 +22,6 @@ import picocli.CommandLine.Spec;
 /** {@code kvorum agent}: serves until it is told to stop. */
 @Command(
     name = "agent",
-    sortOptions = false,
     description = {
       "Runs a sidecar proxy. It serves the etcd API on this pod's loopback address and forwards requests to the cluster with the agent's credentials.",
       "`agent deregister` removes the pod's registration; the agent keeps serving.",

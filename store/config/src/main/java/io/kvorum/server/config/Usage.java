@@ -20,29 +20,8 @@ final class Usage {
         etcd --config-file
           Path to the server configuration file. Note that if a configuration file is provided, other command line flags and environment variables will be ignored.
 
-        kvorum dump-log DATADIR... [--index]
-          Print the committed Raft log entries of one or several stopped members, one per line, in base64.
-
-        kvorum inspect DATADIR --json
-          Print the state of a stopped member's data directory as JSON.
-
-        kvorum import FILE [flags]
-          Create a new member's data directory from an etcd snapshot.
-
-        kvorum export DATADIR FILE
-          Write an etcd snapshot from a stopped member's data directory.
-
-        kvorum mirror --source ENDPOINTS --destination ENDPOINTS [flags]
-          Copy a running etcd or Kvorum cluster into another cluster and keep the copy up to date.
-
-        kvorum backup --endpoints URLS --destination LOCATION [--type full|delta] [flags]
-          Back up a running cluster to a directory or object storage. Also: backup run, list, prune, delete.
-
-        kvorum verify --destination LOCATION --id ID [flags]
-          Restore a backup into a temporary directory and compare its content hash with the cluster's.
-
-        kvorum restore --destination LOCATION --id ID | --latest [--revision N | --time TIME] [flags]
-          Create a new member's data directory from backups.
+        kvorum --help
+          List Kvorum's own commands, such as backup and restore.
       """;
 
   /** Follows an error, which the whole usage would push off the screen. */

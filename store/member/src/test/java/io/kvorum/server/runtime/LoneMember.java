@@ -33,7 +33,7 @@ public final class LoneMember implements AutoCloseable {
   }
 
   /** A cluster of its own that may not serve keys yet, such as a new standby. */
-  static LoneMember starting(Path directory, String... more) throws Exception {
+  public static LoneMember starting(Path directory, String... more) throws Exception {
     return new LoneMember(directory, "m0", Map.of("m0", freeUrl()), more);
   }
 

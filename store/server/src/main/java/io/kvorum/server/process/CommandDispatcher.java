@@ -13,6 +13,7 @@ import io.kvorum.server.backup.VerifyCommand;
 import io.kvorum.server.cli.CommandContext;
 import io.kvorum.server.cli.DelCommand;
 import io.kvorum.server.cli.GetCommand;
+import io.kvorum.server.cli.HistoryCommand;
 import io.kvorum.server.cli.PromoteCommand;
 import io.kvorum.server.cli.PutCommand;
 import io.kvorum.server.cli.QuotaDeleteCommand;
@@ -46,32 +47,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /** Runs the program's subcommands. Without a subcommand, the program runs a member. */
 final class CommandDispatcher {
   private static final int USAGE = 2;
-  private static final Set<String> CLIENT_COMMANDS =
-      Set.of(
-          "put",
-          "get",
-          "del",
-          "undo",
-          "watch",
-          "status",
-          "usage",
-          "quota",
-          "top",
-          "reload",
-          "standby",
-          "promote",
-          "services");
 
   /** The second words of the commands that have two. */
   static final Map<String, List<String>> SUBCOMMANDS =
@@ -102,8 +88,7 @@ final class CommandDispatcher {
    * them: {@code --endpoints=URL get KEY}. Any other command line stays as it is.
    */
   List<String> withCommandFirst(List<String> arguments) {
-    if (startsWithCommand(arguments)
-        || arguments.stream().noneMatch(CommandDispatcher::takesConnectionFlags)) {
+    if (startsWithCommand(arguments) || arguments.stream().noneMatch(this::takesConnectionFlags)) {
       return arguments;
     }
     CommandSpec flags = new StatusCommand(shell).commandLine().getCommandSpec();
@@ -129,8 +114,8 @@ final class CommandDispatcher {
     return reordered;
   }
 
-  private static boolean takesConnectionFlags(String command) {
-    return CLIENT_COMMANDS.contains(command) || command.equals("backup") || command.equals("agent");
+  private boolean takesConnectionFlags(String command) {
+    return parser(command).map(line -> line.getCommandSpec().findOption("--endpoints")).isPresent();
   }
 
   /** Returns the exit code. */
@@ -191,6 +176,7 @@ final class CommandDispatcher {
           case "get" -> new GetCommand(shell).commandLine();
           case "del" -> new DelCommand(shell).commandLine();
           case "undo" -> new UndoCommand(shell).commandLine();
+          case "history" -> new HistoryCommand(shell).commandLine();
           case "watch" -> new WatchCommand(shell).commandLine();
           case "status" -> new StatusCommand(shell).commandLine();
           case "usage" -> new UsageCommand(shell).commandLine();
@@ -274,6 +260,11 @@ final class CommandDispatcher {
             program.subcommands().get(first).addSubcommand(word, parser(first + " " + word).get());
           }
         });
+    CommandSpec backup = program.subcommands().get("backup").getCommandSpec();
+    OptionSpec type = backup.findOption("--type");
+    backup
+        .remove(type)
+        .add(type.toBuilder().completionCandidates(List.of("full", "delta")).build());
     // The script works in both shells.
     return print(AutoComplete.bash(name, new CommandLine(program)));
   }
@@ -284,7 +275,10 @@ final class CommandDispatcher {
    */
   int execute(CommandLine line, String command, List<String> arguments) {
     String called = name + " " + command;
-    line.getCommandSpec().name(called);
+    UsageMessageSpec help = line.getCommandSpec().name(called).usageMessage();
+    help.abbreviateSynopsis(true).sortOptions(false).width(100).longOptionsMaxWidth(30);
+    help.descriptionHeading("%nExample:%n  " + name + " " + CommandList.example(command) + "%n%n");
+    help.parameterListHeading("%nArguments:%n").optionListHeading("%nFlags:%n");
     BinaryArguments.checkCommand(line, shell.environment());
     line.setOut(new PrintWriter(shell.out(), true, StandardCharsets.UTF_8));
     line.setErr(new PrintWriter(shell.err(), true, StandardCharsets.UTF_8));

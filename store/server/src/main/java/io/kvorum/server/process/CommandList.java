@@ -33,23 +33,15 @@ final class CommandList {
           "user");
 
   private static final Map<String, String> SYNONYMS =
-      Map.of(
-          "set",
-          "put",
-          "delete",
-          "del",
-          "rm",
-          "del",
-          "ls",
-          "get",
-          "list",
-          "get",
-          "health",
-          "status",
-          "start",
-          "up",
-          "make-mirror",
-          "mirror");
+      Map.ofEntries(
+          Map.entry("set", "put"),
+          Map.entry("delete", "del"),
+          Map.entry("rm", "del"),
+          Map.entry("ls", "get"),
+          Map.entry("list", "get"),
+          Map.entry("health", "status"),
+          Map.entry("start", "up"),
+          Map.entry("make-mirror", "mirror"));
 
   record Entry(String name, String summary) {}
 
@@ -70,6 +62,7 @@ final class CommandList {
                   new Entry("del", "Delete a key or a range of keys"),
                   new Entry("undo", "Put a key or a prefix back as it was"),
                   new Entry("watch", "Print changes as they happen"),
+                  new Entry("history", "List the past changes of a key or a prefix, with times"),
                   new Entry("status", "Show the members' roles, sizes and alarms"),
                   new Entry("usage", "Show which prefixes fill the store"),
                   new Entry("quota", "List the quotas by prefix; also: quota set, quota delete"),
@@ -97,7 +90,48 @@ final class CommandList {
                   new Entry("version", "Print the version"),
                   new Entry("help", "Print this help, or a command's"))));
 
+  /** The help of a command shows the first line that begins with its name. */
+  private static final String EXAMPLES =
+      """
+      put app/colour blue
+      get app/ --prefix
+      del app/ --prefix --dry-run
+      undo app/ --prefix --time 20m
+      watch app/ --prefix
+      history app/ --prefix --since 2h
+      status --cluster
+      usage app/ --depth 2
+      quota list
+      quota set app/ --max-keys 10000
+      quota delete app/
+      top --watch
+      services list web
+      services drain web web-1 --reason maintenance
+      services restore web web-1
+      services weight web web-1 5
+      reload --cluster
+      agent --endpoints m1:2379,m2:2379,m3:2379
+      backup --endpoints m1:2379 --destination /backups
+      backup run --endpoints m1:2379 --destination /backups --keep-last 7
+      backup list --destination /backups
+      backup prune --destination /backups --keep-last 7 --dry-run
+      backup delete --destination /backups --id before-upgrade
+      verify --destination /backups --latest
+      restore --destination /backups --time 20m --data-dir m1.data
+      import snapshot.db --data-dir m1.data
+      export m1.data snapshot.db
+      standby --endpoints standby:2379
+      promote --endpoints standby:2379
+      mirror --source old:2379 --destination new:2379 --until-caught-up
+      inspect m1.data
+      dump-log m1.data --index
+      """;
+
   private CommandList() {}
+
+  static String example(String command) {
+    return EXAMPLES.lines().filter(line -> line.startsWith(command)).findFirst().orElse(command);
+  }
 
   static List<Entry> all() {
     return GROUPS.stream().flatMap(group -> group.entries().stream()).toList();
@@ -108,6 +142,7 @@ final class CommandList {
     text.append("Kvorum is a replicated key-value store with etcd's v3 API.\n\nUsage:\n");
     text.append("  %s COMMAND [ARGUMENT...]\n".formatted(program));
     text.append("  %s [FLAG...]              Run a member, with etcd's flags\n".formatted(program));
+    text.append("\nExample:\n  %s %s\n".formatted(program, example("put")));
     for (Group group : GROUPS) {
       text.append('\n').append(group.title()).append(":\n");
       for (Entry entry : group.entries()) {
@@ -115,7 +150,8 @@ final class CommandList {
       }
     }
     text.append("\nRun \"%s COMMAND --help\" for a command's flags.".formatted(program));
-    return text.append(" Use etcdctl for leases, users and membership.\n").toString();
+    text.append(" \"%s --help | less\" adds those of a member.".formatted(program));
+    return text.append("\nUse etcdctl for leases, users and membership.\n").toString();
   }
 
   /** Returns the message for a word that is not a command. */

@@ -79,7 +79,9 @@ public final class Main {
     ConfigSource source = new ConfigSource();
     switch (new ConfigParser(FlagTable.create(), source).parse(arguments, System.getenv())) {
       case Parsed.Print print when print.isHelp() && !name.equals("etcd") -> {
-        write(FileDescriptor.out, CommandList.help(name) + "\nThe flags of a member follow.\n" + print.out());
+        // On a terminal, the flags would push the commands off the screen.
+        String flags = System.console() == null ? "\nThe flags of a member follow.\n" + print.out() : "";
+        write(FileDescriptor.out, CommandList.help(name) + flags);
         System.exit(0);
       }
       case Parsed.Print print -> {

@@ -164,6 +164,7 @@ class ConnectionFlagsTest {
             case "get", "del", "watch", "quota delete" -> List.of("k");
             case "undo" -> List.of("k", "--rev=1");
             case "quota set" -> List.of("k", "--max-keys=1");
+            case "history" -> List.of("k");
             case "services drain", "services restore" -> List.of("web", "a");
             case "services weight" -> List.of("web", "a", "2");
             case "backup" -> List.of("--destination=" + temp);

@@ -253,6 +253,7 @@ final class InputSweep implements AutoCloseable {
       case "quota set" -> List.of("k", "--max-keys=1");
       case "services weight" -> List.of("a", "b", "1");
       case "backup run", "backup prune" -> List.of("--keep-last=1");
+      case "history" -> List.of("k");
       case "import" -> List.of("s3://bucket/snapshot.db");
       case "backup delete", "verify", "restore" -> List.of("--id=a");
       default -> List.of();

@@ -352,7 +352,7 @@ class ServerTest {
     if (inspect) {
       assertThat(report.inspect(WorkListener.NONE)).isZero();
     } else {
-      report.dump(new EntryPrinter(print, false));
+      report.dump(new EntryPrinter(print, false, false));
     }
     return out.toString(StandardCharsets.UTF_8);
   }

@@ -16,7 +16,6 @@ import picocli.CommandLine.Option;
 /** {@code kvorum backup}: ships a backup of a running cluster to a folder or object storage; run again with the same id after an interruption, it goes on. */
 @Command(
     name = "backup",
-    sortOptions = false,
     description = {
       "Takes a backup of a running cluster. A full backup uploads the data files that the destination does not have yet. An incremental backup (delta) uploads only the Raft log entries since the newest backup, and becomes a full backup if files of its chain are missing.",
       "It reads from the most up-to-date follower, and needs the root role. It reads ETCDCTL_ENDPOINTS and the other variables, unless the flags describe another cluster or have their own credentials.",

@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code kvorum backup delete}. */
-@Command(name = "delete", sortOptions = false, description = "Deletes a backup. It also deletes the files that no backup refers to, once they are older than the grace period.")
+@Command(name = "delete", description = "Deletes a backup. It also deletes the files that no backup refers to, once they are older than the grace period.")
 public final class BackupDeleteCommand extends RepositoryCommand {
   @Option(names = "--id", paramLabel = "NAME", required = true, description = "name of the backup to delete")
   private String id;

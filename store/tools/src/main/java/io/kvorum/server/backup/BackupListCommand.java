@@ -17,7 +17,7 @@ import java.util.Optional;
 import picocli.CommandLine.Command;
 
 /** {@code kvorum backup list}. */
-@Command(name = "list", sortOptions = false, description = "Lists the backups in a destination, oldest first, and marks those whose files are missing or damaged. The encryption key is optional; with it, the command also verifies that the manifests are authentic.")
+@Command(name = "list", description = "Lists the backups in a destination, oldest first, and marks those whose files are missing or damaged. The encryption key is optional; with it, the command also verifies that the manifests are authentic.")
 public final class BackupListCommand extends RepositoryCommand {
   /** @param environment where credentials come from */
   public BackupListCommand(PrintStream out, PrintStream err, Map<String, String> environment) {
@@ -34,6 +34,10 @@ public final class BackupListCommand extends RepositoryCommand {
       listing.warnings().forEach(warning -> err.println("backup list: " + warning));
       List<String> deferred = repository.deferredDeletions();
       Map<String, Defect> broken = repository.broken(listing.backups());
+      if (result.forPeople() && !listing.backups().isEmpty()) {
+        // Scripts take each line of standard output for a backup.
+        err.printf("%-" + listing.backups().getFirst().id().length() + "s  TYPE  %-30s  RESTORABLE REVISIONS AND TIMES, SIZE, SOURCE%n", "ID", "COMPLETED");
+      }
       JsonArray backups = new JsonArray();
       for (PublishedBackup backup : listing.backups()) {
         JsonObject entry = BackupCommand.json(backup);

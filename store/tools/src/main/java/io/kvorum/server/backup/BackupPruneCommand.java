@@ -20,7 +20,6 @@ import picocli.CommandLine.Option;
 /** {@code kvorum backup prune}. */
 @Command(
     name = "prune",
-    sortOptions = false,
     description =
         "Deletes old backups. A full backup and its deltas are kept or deleted together, and the"
             + " newest restorable backup is always kept. It needs no encryption key.")

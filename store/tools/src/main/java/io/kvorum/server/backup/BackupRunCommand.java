@@ -49,7 +49,6 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "run",
-    sortOptions = false,
     description =
         "Does what a backup schedule needs now: it takes a full backup or a delta, verifies it if"
             + " that is due, and prunes old backups. Call it every few minutes from a timer.")

@@ -1,5 +1,6 @@
 package io.kvorum.server.backup;
 
+import io.kvorum.client.PointInTime;
 import io.kvorum.mvcc.FailPoint;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Clock;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Map;
@@ -32,7 +34,7 @@ public final class DestinationOptions {
   @Option(names = "--throttle", defaultValue = "0", paramLabel = "BYTES", description = "maximum bytes per second to and from the destination (default: no limit)")
   private long throttle;
 
-  @Option(names = "--as-of", paramLabel = "TIME", description = "for restore, verify and list: read the versions that a bucket had at this RFC 3339 time, even if they were deleted or replaced")
+  @Option(names = "--as-of", paramLabel = "TIME", description = "for restore, verify and list: read the versions that a bucket had at this time, even if they were deleted or replaced: " + PointInTime.FORMS)
   private String asOf;
 
   @Mixin private BucketOptions bucket;
@@ -57,7 +59,7 @@ public final class DestinationOptions {
    * @throws IllegalArgumentException when the location is none
    */
   public ObjectStore open(Map<String, String> environment, FailPoint failPoint) throws IOException {
-    Optional<Instant> time = Optional.ofNullable(asOf).map(text -> Selection.instant("--as-of", text));
+    Optional<Instant> time = Optional.ofNullable(asOf).map(text -> PointInTime.parse("--as-of", text, Clock.systemDefaultZone()));
     ObjectStore store = Destination.parse(RepositoryLocation.parse(destination).root(), bucket.with(environment), failPoint);
     return time.isPresent() ? EarlierVersions.of(store, time.get()) : store;
   }

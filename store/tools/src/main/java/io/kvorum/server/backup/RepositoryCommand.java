@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 
 /** What the commands over a repository of backups have in common: where it is, and how what came of them is told. */
 public abstract class RepositoryCommand implements Callable<Integer> {
@@ -24,9 +23,6 @@ public abstract class RepositoryCommand implements Callable<Integer> {
 
   /** Where credentials come from. */
   protected final Map<String, String> environment;
-
-  @Option(names = {"-h", "--help"}, usageHelp = true, description = "print this help")
-  private boolean help;
 
   private final String name;
 

@@ -4,6 +4,7 @@ import com.google.gson.JsonObject;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.FileErrorText;
+import io.kvorum.server.cli.OutputOptions;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
@@ -13,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -27,8 +29,7 @@ public final class ResultOptions {
   static final int DIFFERS = 4;
   private static final int MESSAGE_CHARS_MAX = 1_500;
 
-  @Option(names = "--json", description = "print the result as a JSON object on the last line")
-  private boolean json;
+  @Mixin private OutputOptions output = new OutputOptions();
 
   @Option(names = "--result-file", paramLabel = "FILE", description = "write the result as a JSON object to this file, even if the command fails")
   private Path file;
@@ -88,7 +89,7 @@ public final class ResultOptions {
   }
 
   private boolean tell(JsonObject result, PrintStream out, PrintStream err, String command) {
-    if (json) {
+    if (output.isJson()) {
       out.println(result);
     }
     try {
@@ -105,7 +106,7 @@ public final class ResultOptions {
 
   /** Whether people read the output. */
   boolean forPeople() {
-    return !json;
+    return !output.isJson();
   }
 
   private static int code(Reason reason) {

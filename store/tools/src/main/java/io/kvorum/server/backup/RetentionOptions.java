@@ -2,11 +2,11 @@ package io.kvorum.server.backup;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
+import io.kvorum.client.PointInTime;
 import io.kvorum.client.retention.RetentionPolicy;
 import io.kvorum.server.backup.repository.PrunePlan;
 import io.kvorum.server.backup.repository.Pruning;
 import io.kvorum.server.backup.repository.Repository;
-import io.kvorum.server.config.GoSyntax;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -76,9 +76,7 @@ final class RetentionOptions {
       throw new IllegalArgumentException(refusal);
     }
     try {
-      return text.matches("[0-9]{1,5}d")
-          ? Duration.ofDays(Long.parseLong(text.substring(0, text.length() - 1)))
-          : GoSyntax.duration(text);
+      return PointInTime.duration(text);
     } catch (IllegalArgumentException malformed) {
       throw new IllegalArgumentException(refusal, malformed);
     }

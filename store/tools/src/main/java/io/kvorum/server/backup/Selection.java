@@ -1,5 +1,6 @@
 package io.kvorum.server.backup;
 
+import io.kvorum.client.PointInTime;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.Chain;
@@ -10,9 +11,7 @@ import io.kvorum.server.backup.repository.Repository;
 import io.kvorum.server.backup.repository.Target;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.time.DateTimeException;
-import java.time.Instant;
-import java.time.OffsetDateTime;
+import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
 
@@ -30,7 +29,7 @@ public record Selection(Chain chain, Target target, HistoryBackups history, int 
    * @param latest implied by a revision or a time without an id
    * @param cluster a cluster id or a history id, null for none
    * @param revision 0 for none
-   * @param time as RFC 3339 writes it, null for none
+   * @param time a {@link PointInTime}, null for none
    * @throws IllegalArgumentException when they do not fit together, or leave a choice between clusters
    * @throws BackupException {@code NOT_FOUND} with what is covered, {@code DELTA_GAP}, {@code HASH_MISMATCH} when the manifests show that the chain mixes two histories
    */
@@ -41,7 +40,7 @@ public record Selection(Chain chain, Target target, HistoryBackups history, int 
     if (revision != 0 && time != null || revision < 0) {
       throw new IllegalArgumentException("give at most one of --revision, which must be positive, and --time");
     }
-    Target target = revision != 0 ? new Target.AtRevision(revision) : time != null ? new Target.AtTime(instant("--time", time)) : new Target.Latest();
+    Target target = revision != 0 ? new Target.AtRevision(revision) : time != null ? new Target.AtTime(PointInTime.parse("--time", time, Clock.systemDefaultZone())) : new Target.Latest();
     Repository.Listing listing = repository.backups();
     listing.warnings().forEach(warning -> err.println("warning: " + warning));
     if (id != null && listing.damaged().containsKey(id)) {
@@ -67,13 +66,5 @@ public record Selection(Chain chain, Target target, HistoryBackups history, int 
     var from = chain.full().manifest().span();
     var to = chain.last().manifest().span();
     return "revisions " + from.fromRevision() + " to " + to.toRevision() + ", " + from.fromTime() + " to " + to.toTime();
-  }
-
-  static Instant instant(String option, String time) {
-    try {
-      return OffsetDateTime.parse(time).toInstant();
-    } catch (DateTimeException e) {
-      throw new IllegalArgumentException(option + " must be an RFC 3339 time such as 2026-01-31T12:00:00Z, not " + time);
-    }
   }
 }

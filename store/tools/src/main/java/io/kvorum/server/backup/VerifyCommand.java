@@ -21,7 +21,6 @@ import picocli.CommandLine.Option;
 /** {@code kvorum verify}: proves a backup by restoring it into a scratch folder and comparing the content hash with what the live member told. */
 @Command(
     name = "verify",
-    sortOptions = false,
     description = "Restores a backup into a temporary directory and compares its content hash with the one that the member computed during the backup. The exit code is 4 if they differ or a file is damaged.")
 public final class VerifyCommand extends RepositoryCommand {
   private static final double NANOS = 1e9;

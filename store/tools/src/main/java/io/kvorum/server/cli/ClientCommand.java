@@ -8,6 +8,7 @@ import io.kvorum.client.ConnectionFlag;
 import io.kvorum.client.ConnectionLimits;
 import io.kvorum.client.ConnectionSettings;
 import io.kvorum.client.EtcdError;
+import io.kvorum.client.PointInTime;
 import io.kvorum.server.config.GoSyntax;
 import java.io.IOException;
 import java.time.Duration;
@@ -16,6 +17,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -36,22 +38,12 @@ public abstract class ClientCommand implements Callable<Integer> {
   @Spec private CommandSpec spec;
 
   @Option(
-      names = {"-w", "--write-out"},
-      paramLabel = "FORMAT",
-      description = "output format: simple (default) or json")
-  private String format = "simple";
-
-  @Option(
       names = "--hex",
       fallbackValue = "true",
       description = "print keys and values as hexadecimal escapes")
   private boolean hex;
 
-  @Option(
-      names = {"-h", "--help"},
-      usageHelp = true,
-      description = "print this help")
-  private boolean help;
+  @Mixin private OutputOptions output;
 
   private ConnectionOptions connection;
 
@@ -73,15 +65,11 @@ public abstract class ClientCommand implements Callable<Integer> {
             .setDefaultValueProvider(this::fromEnvironment)
             .registerConverter(Duration.class, ClientCommand::duration)
             .registerConverter(boolean.class, ClientCommand::bool)
-            .registerConverter(Boolean.class, ClientCommand::bool)
-            .setUsageHelpWidth(100)
-            .setUsageHelpLongOptionsMaxWidth(30);
+            .registerConverter(Boolean.class, ClientCommand::bool);
     connection =
         new ConnectionOptions(line.getCommandSpec(), ConnectionFlag::options, Session.DEFAULTS);
     line.getCommandSpec()
         .usageMessage()
-        .abbreviateSynopsis(true)
-        .sortOptions(false)
         .footer(
             "%nThe connection flags can also be set as environment variables: ETCDCTL_ENDPOINTS,"
                 + " ETCDCTL_USER and so on.");
@@ -103,7 +91,7 @@ public abstract class ClientCommand implements Callable<Integer> {
 
   private static Duration duration(String text) {
     try {
-      Duration duration = GoSyntax.duration(text);
+      Duration duration = PointInTime.duration(text);
       if (duration.isPositive()) {
         return duration;
       }
@@ -124,7 +112,7 @@ public abstract class ClientCommand implements Callable<Integer> {
   @Override
   public final Integer call() throws InterruptedException {
     try {
-      return run(new Printer(shell.out(), isJson(), hex));
+      return run(new Printer(shell.out(), output.isJson(), hex));
     } catch (IllegalArgumentException usage) {
       return fail(USAGE, usage.getMessage());
     } catch (StatusRuntimeException refused) {
@@ -140,11 +128,6 @@ public abstract class ClientCommand implements Callable<Integer> {
    * @throws IllegalArgumentException if the arguments do not fit together
    */
   protected abstract int run(Printer printer) throws IOException, InterruptedException;
-
-  /** Whether the command's simple output is a table, so that etcdctl's "-w table" fits too. */
-  boolean printsTable() {
-    return false;
-  }
 
   /** Returns the arguments as they were typed. */
   final List<String> arguments() {
@@ -178,16 +161,5 @@ public abstract class ClientCommand implements Callable<Integer> {
     return EtcdError.USER_NAME_IS_EMPTY.is(status)
         ? Calls.reason(status) + " (authentication is on: give --user or a client certificate)"
         : Calls.reason(status);
-  }
-
-  private boolean isJson() {
-    if (format.equals("simple") || (format.equals("table") && printsTable())) {
-      return false;
-    }
-    if (format.equals("json")) {
-      return true;
-    }
-    throw new IllegalArgumentException(
-        "--write-out must be simple or json, not " + format + "; etcdctl has more formats");
   }
 }

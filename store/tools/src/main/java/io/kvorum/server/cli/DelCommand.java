@@ -3,6 +3,7 @@ package io.kvorum.server.cli;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeResponse;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
+import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import java.io.IOException;
 import java.time.Duration;
@@ -33,11 +34,14 @@ public final class DelCommand extends ClientCommand {
   @Option(names = "--from-key", description = "delete KEY and all keys after it")
   private boolean fromKey;
 
-  @Option(names = "--range", description = "delete from KEY to RANGE_END without a warning")
+  @Option(names = "--range", description = "delete up to RANGE_END, or all keys, without a warning")
   private boolean confirmedRange;
 
   @Option(names = "--prev-kv", description = "print the deleted keys and values")
   private boolean previous;
+
+  @Option(names = "--dry-run", description = "print the same result, but delete nothing")
+  private boolean dryRun;
 
   public DelCommand(CommandContext shell) {
     super(shell);
@@ -46,11 +50,13 @@ public final class DelCommand extends ClientCommand {
   @Override
   protected int run(Printer printer) throws IOException, InterruptedException {
     KeyRange range = KeyRange.of(key, end, prefix, fromKey);
-    if (end != null && !confirmedRange) {
+    if ((end != null || (key.isEmpty() && (prefix || fromKey))) && !confirmedRange && !dryRun) {
       // "del a b" looks as if it deleted two keys. etcdctl also waits.
+      String which =
+          end == null ? "of the cluster" : "from \"%s\" up to \"%s\"".formatted(key, end);
       warn(
-          "deleting ALL keys from \"%s\" up to \"%s\" in %d seconds; press Ctrl-C to cancel, or"
-                  .formatted(key, end, TIME_TO_CANCEL.toSeconds())
+          "deleting ALL keys %s in %d seconds; press Ctrl-C to cancel, or"
+                  .formatted(which, TIME_TO_CANCEL.toSeconds())
               + " give --range to skip this delay");
       Thread.sleep(TIME_TO_CANCEL);
     }
@@ -62,7 +68,9 @@ public final class DelCommand extends ClientCommand {
             .build();
     try (Session session = open()) {
       DeleteRangeResponse response =
-          session.call(Session.Kind.WRITE, KVGrpc.getDeleteRangeMethod(), request);
+          dryRun
+              ? preview(session, range)
+              : session.call(Session.Kind.WRITE, KVGrpc.getDeleteRangeMethod(), request);
       if (printer.isJson()) {
         printer.line(Printer.json(response));
       } else {
@@ -74,5 +82,15 @@ public final class DelCommand extends ClientCommand {
     }
     printer.flush();
     return 0;
+  }
+
+  private DeleteRangeResponse preview(Session session, KeyRange range)
+      throws IOException, InterruptedException {
+    var keys = RangeRequest.newBuilder().setKey(range.key()).setRangeEnd(range.end());
+    var request = keys.setCountOnly(!previous).build();
+    var found = session.call(Session.Kind.LINEARIZABLE_READ, KVGrpc.getRangeMethod(), request);
+    warn("this is a dry run, so nothing was deleted");
+    var response = DeleteRangeResponse.newBuilder().setHeader(found.getHeader());
+    return response.setDeleted(found.getCount()).addAllPrevKvs(found.getKvsList()).build();
   }
 }

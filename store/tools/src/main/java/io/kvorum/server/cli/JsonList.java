@@ -31,7 +31,8 @@ final class JsonList {
     }
   }
 
-  void end() throws IOException {
-    printer.line(pending + lineBreak + "]}");
+  /** Ends the array, and then the object after these fields, each of which begins with a comma. */
+  void end(String... fields) throws IOException {
+    printer.line(pending + lineBreak + "]" + String.join("", fields) + "}");
   }
 }

@@ -80,6 +80,10 @@ public final class Printer {
     }
   }
 
+  String quoted(ByteString value) {
+    return hex ? ESCAPES.formatHex(value.toByteArray()) : GoQuoting.quote(value);
+  }
+
   /** Returns a key or prefix as a cell of a table, without line breaks or control characters. */
   public String prefix(ByteString name) {
     if (name.isEmpty()) {
@@ -119,11 +123,17 @@ public final class Printer {
         yield array;
       }
       case Message message -> json(message);
-      case ByteString bytes ->
-          new JsonPrimitive(Base64.getEncoder().encodeToString(bytes.toByteArray()));
       case EnumValueDescriptor constant -> new JsonPrimitive(constant.getNumber());
       case Long number when field.getType() == FieldDescriptor.Type.UINT64 ->
           new JsonPrimitive(new BigInteger(Long.toUnsignedString(number)));
+      default -> scalar(value);
+    };
+  }
+
+  static JsonPrimitive scalar(Object value) {
+    return switch (value) {
+      case ByteString bytes ->
+          new JsonPrimitive(Base64.getEncoder().encodeToString(bytes.toByteArray()));
       case Number number -> new JsonPrimitive(number);
       case Boolean flag -> new JsonPrimitive(flag);
       default -> new JsonPrimitive(value.toString());

@@ -27,11 +27,6 @@ public final class QuotaListCommand extends ClientCommand {
   }
 
   @Override
-  boolean printsTable() {
-    return true;
-  }
-
-  @Override
   protected int run(Printer printer) throws IOException, InterruptedException {
     QuotaListResponse response;
     try (Session session = open()) {

@@ -18,11 +18,6 @@ abstract class ServicesCommand extends ClientCommand {
     super(shell);
   }
 
-  @Override
-  final boolean printsTable() {
-    return true;
-  }
-
   /** Returns the prefix, with a trailing slash unless it is empty. */
   final ByteString prefix() {
     ByteString given = bytes(prefix);

@@ -78,6 +78,9 @@ public final class Session implements AutoCloseable {
 
   public final Duration commandTimeout;
 
+  /** The endpoint of the latest call. After a linearizable read, it is known to be up to date. */
+  volatile Address lastUsed;
+
   private final Cluster cluster;
   private final ConnectionLimits limits;
   private final Duration dialTimeout;
@@ -139,6 +142,8 @@ public final class Session implements AutoCloseable {
           });
     } catch (StatusRuntimeException failed) {
       throw explained(current.get(), kind, failed);
+    } finally {
+      lastUsed = current.get();
     }
   }
 

@@ -39,11 +39,6 @@ public final class StatusCommand extends EachMemberCommand {
   }
 
   @Override
-  boolean printsTable() {
-    return true;
-  }
-
-  @Override
   protected int run(Printer printer) throws IOException, InterruptedException {
     try (Session session = open()) {
       Replies<StatusResponse> replies =

@@ -65,11 +65,6 @@ public final class TopCommand extends ClientCommand {
   }
 
   @Override
-  boolean printsTable() {
-    return true;
-  }
-
-  @Override
   protected int run(Printer printer) throws IOException, InterruptedException {
     TopRequest request = request();
     try (Session session = open()) {

@@ -63,11 +63,6 @@ public final class UsageCommand extends ClientCommand {
   }
 
   @Override
-  boolean printsTable() {
-    return true;
-  }
-
-  @Override
   protected int run(Printer printer) throws IOException, InterruptedException {
     if (depth < 1 || limit < 1) {
       throw new IllegalArgumentException("--depth and --limit must be at least 1");

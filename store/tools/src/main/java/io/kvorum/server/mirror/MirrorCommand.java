@@ -5,6 +5,7 @@ import io.kvorum.client.ConnectionFlag;
 import io.kvorum.client.ConnectionSettings;
 import io.kvorum.server.cli.ConnectionOptions;
 import io.kvorum.server.cli.KeyRange;
+import io.kvorum.server.cli.OutputOptions;
 import io.kvorum.server.config.ArgumentBytes;
 import io.kvorum.server.standby.DivergedException;
 import java.io.IOException;
@@ -13,6 +14,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -24,8 +26,6 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "mirror",
-    sortOptions = false,
-    abbreviateSynopsis = true,
     footer =
         "%nUnless flags contradict them, ETCDCTL_ENDPOINTS and the other variables describe the"
             + " source. They never apply to the destination.",
@@ -74,11 +74,7 @@ public final class MirrorCommand implements Callable<Integer> {
               + " ${DEFAULT-VALUE}); delete it after the migration")
   private String positionKey;
 
-  @Option(
-      names = {"-h", "--help"},
-      usageHelp = true,
-      description = "print this help")
-  private boolean help;
+  @Mixin private OutputOptions output;
 
   private final PrintStream out;
   private final PrintStream err;
@@ -129,7 +125,8 @@ public final class MirrorCommand implements Callable<Integer> {
               err,
               System::nanoTime);
       long reached = mirror.run(fromRevision);
-      out.println("the destination has all changes up to revision " + reached + " of the source");
+      String text = "the destination has all changes up to revision " + reached + " of the source";
+      out.println(output.either(text, Map.of("revision", reached)));
       return 0;
     } catch (GapException gap) {
       err.println("mirror: " + gap.getMessage());
@@ -149,7 +146,8 @@ public final class MirrorCommand implements Callable<Integer> {
           new ExactMirror(
                   from, to, untilCaughtUp, Path.of(System.getProperty("java.io.tmpdir")), err)
               .run();
-      out.println("the destination is equal to the source at revision " + reached);
+      String text = "the destination is equal to the source at revision " + reached;
+      out.println(output.either(text, Map.of("revision", reached)));
       return 0;
     } catch (DivergedException diverged) {
       err.println(

@@ -1,5 +1,6 @@
 package io.kvorum.server.offline;
 
+import io.kvorum.server.cli.OutputOptions;
 import io.kvorum.server.runtime.DataDirectory;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -8,12 +9,12 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code kvorum dump-log}: prints the committed entries in the Raft logs of stopped members. */
 @Command(
-    sortOptions = false,
     description = {
       "Prints the committed Raft log entries of a stopped member, one per line, in base64.",
       "Given several members of one cluster, it prints the entries that their logs together"
@@ -37,15 +38,7 @@ public final class DumpLogCommand implements Callable<Integer> {
               + " member, in the order of the data directories")
   private List<Path> walDirectories = List.of();
 
-  /** Accepted and ignored, so that command lines for earlier releases keep working. */
-  @Option(names = "--json", hidden = true)
-  private boolean json;
-
-  @Option(
-      names = {"-h", "--help"},
-      usageHelp = true,
-      description = "print this help")
-  private boolean help;
+  @Mixin private OutputOptions output;
 
   private final PrintStream out;
   private final PrintStream err;
@@ -72,7 +65,7 @@ public final class DumpLogCommand implements Callable<Integer> {
     }
     List<ClusterLogDump.Directories> directories =
         IntStream.range(0, members).mapToObj(this::directoriesOf).toList();
-    EntryPrinter lines = new EntryPrinter(out, index);
+    EntryPrinter lines = new EntryPrinter(out, index, output.isWriteOutJson());
     if (members == 1) {
       new DataReport(
               directories.getFirst().dataDirectory(), directories.getFirst().walDirectory(), out)

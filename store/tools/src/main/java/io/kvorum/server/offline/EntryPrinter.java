@@ -10,26 +10,19 @@ import java.util.Base64;
  * 2000 are those of etcd's InternalRaftRequest. Entries without a request (a leader's first entry,
  * membership changes) print nothing. A lease that was granted together with its key prints two
  * lines: the grant and the put.
+ *
+ * @param withIndex whether each line begins with the entry's index and a space
+ * @param json whether each line is an object with the index and the request
  */
-public final class EntryPrinter {
-  private final PrintStream out;
-  private final boolean withIndex;
-
-  /**
-   * @param withIndex whether each line begins with the entry's index and a space
-   */
-  public EntryPrinter(PrintStream out, boolean withIndex) {
-    this.out = out;
-    this.withIndex = withIndex;
-  }
-
+public record EntryPrinter(PrintStream out, boolean withIndex, boolean json) {
   void print(Entry entry) {
     if (entry.type() != EntryType.NORMAL || entry.data().length == 0) {
       return;
     }
     for (byte[] request : EtcdRequests.of(entry.data())) {
       String line = Base64.getEncoder().encodeToString(request);
-      out.println(withIndex ? entry.index() + " " + line : line);
+      String plain = withIndex ? entry.index() + " " + line : line;
+      out.println(json ? "{\"index\":" + entry.index() + ",\"request\":\"" + line + "\"}" : plain);
     }
   }
 }

@@ -5,6 +5,7 @@ import io.kvorum.bbolt.BoltWriter;
 import io.kvorum.mvcc.WorkListener;
 import io.kvorum.server.backup.DiskFullErrors;
 import io.kvorum.server.cli.GoQuoting;
+import io.kvorum.server.cli.OutputOptions;
 import io.kvorum.server.migrate.FrozenState;
 import io.kvorum.server.migrate.Progress;
 import io.kvorum.server.migrate.SnapshotWriter;
@@ -19,13 +20,13 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code kvorum export}: an etcd snapshot from the data directory of a member that does not run; of one that runs, {@code etcdctl snapshot save} takes it. */
 @Command(
     name = "export",
-    sortOptions = false,
     description = "Writes an etcd snapshot from the data of a stopped member, for etcdutl snapshot restore or kvorum import.")
 public final class ExportCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "DATADIR", description = "the member's data directory")
@@ -40,8 +41,7 @@ public final class ExportCommand implements Callable<Integer> {
   @Option(names = "--skip-damaged", description = "if current data is damaged, save all intact keys, and list the keys that are lost or uncertain")
   private boolean skipDamaged;
 
-  @Option(names = {"-h", "--help"}, usageHelp = true, description = "print this help")
-  private boolean help;
+  @Mixin private OutputOptions output;
 
   private final PrintStream out;
   private final PrintStream err;
@@ -81,9 +81,9 @@ public final class ExportCommand implements Callable<Integer> {
       }
       progress.end();
       listFindings(member);
-      out.printf(
-          "exported revision %d, log index %d, content hash (HashKV) %d into %s%n", state.view().revision(), state.index(),
-          Integer.toUnsignedLong(state.view().hash(0).hash()), file);
+      long hash = Integer.toUnsignedLong(state.view().hash(0).hash());
+      String text = "exported revision %d, log index %d, content hash (HashKV) %d into %s".formatted(state.view().revision(), state.index(), hash, file);
+      out.println(output.either(text, Map.of("revision", state.view().revision(), "index", state.index(), "contentHash", hash)));
       return 0;
     }
   }
@@ -93,7 +93,9 @@ public final class ExportCommand implements Callable<Integer> {
     member.forEachFinding(
         (finding, key) -> {
           counts.merge(finding, 1L, Long::sum);
-          out.println(finding.name().toLowerCase(Locale.ROOT) + " " + GoQuoting.quote(ByteString.copyFrom(key)));
+          String state = finding.name().toLowerCase(Locale.ROOT);
+          ByteString name = ByteString.copyFrom(key);
+          out.println(output.either(state + " " + GoQuoting.quote(name), Map.of("state", state, "key", name)));
         });
     if (!member.damage().isEmpty()) {
       err.printf(

@@ -12,6 +12,7 @@ import io.kvorum.server.backup.repository.Destination;
 import io.kvorum.server.backup.repository.ObjectStore;
 import io.kvorum.server.base.TextFile;
 import io.kvorum.server.base.WorkProgress.Activity;
+import io.kvorum.server.cli.OutputOptions;
 import io.kvorum.server.cluster.BootstrapException;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.GenesisFile;
@@ -47,7 +48,6 @@ import picocli.CommandLine.Parameters;
  */
 @Command(
     name = "import",
-    sortOptions = false,
     description = "Creates a new member's data directory from an etcd snapshot, with its history, leases, users and roles. Run it for each member, with the same file.")
 public final class ImportCommand implements Callable<Integer> {
   @Parameters(paramLabel = "FILE", description = "a snapshot from \"etcdctl snapshot save\": a path, file:///path, s3://bucket/key, gs://bucket/key or azblob://container/key")
@@ -75,8 +75,7 @@ public final class ImportCommand implements Callable<Integer> {
 
   @Mixin private BucketOptions bucket;
 
-  @Option(names = {"-h", "--help"}, usageHelp = true, description = "print this help")
-  private boolean help;
+  @Mixin private OutputOptions output;
 
   private final PrintStream out;
   private final PrintStream err;
@@ -106,6 +105,7 @@ public final class ImportCommand implements Callable<Integer> {
     Genesis existing = skipExisting ? new GenesisFile(config.dataDir().resolve("member")).read() : null;
     if (existing != null && existing.clusterId() == genesis.clusterId() && existing.memberId() == genesis.memberId()) {
       err.println("import: " + config.dataDir() + " already belongs to this member; nothing was done");
+      out.print(output.isJson() ? "{\"skipped\":true}\n" : "");
       return 0;
     }
     boolean remote = file.startsWith("s3://") || file.startsWith("gs://") || file.startsWith("azblob://");
@@ -208,11 +208,14 @@ public final class ImportCommand implements Callable<Integer> {
   }
 
   private void tell(EtcdImport.Result result, ServerConfig config, Genesis genesis) {
-    out.printf("imported %s into %s: member %s of cluster %s%n", file, config.dataDir(), MemberIds.hex(genesis.memberId()), MemberIds.hex(genesis.clusterId()));
-    out.printf("%d keys, %d puts and %d deletions of history, %d leases%n", result.keys(), result.puts(), result.deletions(), result.leases());
-    out.printf("%d users and %d roles, authentication %s%n", result.users(), result.roles(), result.authEnabled() ? "on" : "off");
-    out.printf(
-        "revision %d, %s, content hash (HashKV) %d%n", result.revision(),
-        result.compactRevision() < 0 ? "never compacted" : "compacted at " + result.compactRevision(), Integer.toUnsignedLong(result.hash()));
+    String memberId = MemberIds.hex(genesis.memberId());
+    String clusterId = MemberIds.hex(genesis.clusterId());
+    long hash = Integer.toUnsignedLong(result.hash());
+    String text =
+        "imported %s into %s: member %s of cluster %s%n".formatted(file, config.dataDir(), memberId, clusterId)
+            + "%d keys, %d puts and %d deletions of history, %d leases%n".formatted(result.keys(), result.puts(), result.deletions(), result.leases())
+            + "%d users and %d roles, authentication %s%n".formatted(result.users(), result.roles(), result.authEnabled() ? "on" : "off")
+            + "revision %d, %s, content hash (HashKV) %d".formatted(result.revision(), result.compactRevision() < 0 ? "never compacted" : "compacted at " + result.compactRevision(), hash);
+    out.println(output.either(text, Map.of("memberID", memberId, "clusterID", clusterId, "keys", result.keys(), "revision", result.revision(), "contentHash", hash)));
   }
 }

@@ -4,6 +4,7 @@ import io.kvorum.mvcc.StoreCorruptException;
 import io.kvorum.raft.log.LogCorruptException;
 import io.kvorum.server.backup.InputAdvice;
 import io.kvorum.server.base.WorkProgress.Activity;
+import io.kvorum.server.cli.OutputOptions;
 import io.kvorum.server.runtime.DataDirectory;
 import io.kvorum.server.runtime.DataState;
 import io.kvorum.server.runtime.ProgressPorts;
@@ -17,13 +18,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code kvorum inspect}: prints the identity and the Raft state of a stopped member. */
-@Command(
-    sortOptions = false,
-    description = "Prints the identity and the Raft state of a stopped member as JSON.")
+@Command(description = "Prints the identity and the Raft state of a stopped member as JSON.")
 public final class InspectCommand implements Callable<Integer> {
   @Parameters(paramLabel = "DATADIR", description = "the member's data directory")
   private Path dataDirectory;
@@ -34,16 +34,7 @@ public final class InspectCommand implements Callable<Integer> {
       description = "the WAL directory, if it was moved after the member stopped")
   private Path walDirectory;
 
-  @Option(
-      names = "--json",
-      description = "end an error with its data-state as JSON, like all other output")
-  private boolean json;
-
-  @Option(
-      names = {"-h", "--help"},
-      usageHelp = true,
-      description = "print this help")
-  private boolean help;
+  @Mixin private OutputOptions output;
 
   private final PrintStream out;
   private final Map<String, String> environment;
@@ -58,7 +49,7 @@ public final class InspectCommand implements Callable<Integer> {
     try {
       return inspect();
     } catch (IOException | DataDirectory.RefusedException failure) {
-      if (!json) {
+      if (!output.isJson()) {
         throw failure;
       }
       String field = "{\"%s\":\"%s\"}".formatted(DataState.FIELD, state(failure).value());

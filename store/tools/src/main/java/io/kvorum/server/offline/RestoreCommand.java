@@ -3,6 +3,7 @@ package io.kvorum.server.offline;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.kvorum.client.LimitedInput;
+import io.kvorum.client.PointInTime;
 import io.kvorum.files.CheckedFiles;
 import io.kvorum.protocol.internal.MachineState;
 import io.kvorum.server.auth.RootPassword;
@@ -15,6 +16,7 @@ import io.kvorum.server.backup.Selection;
 import io.kvorum.server.backup.TimeCheck;
 import io.kvorum.server.backup.repository.PublishedBackup;
 import io.kvorum.server.backup.repository.Repository;
+import io.kvorum.server.backup.repository.Target;
 import io.kvorum.server.base.TextFile;
 import io.kvorum.server.base.WorkProgress.Activity;
 import io.kvorum.server.cluster.BootstrapException;
@@ -39,7 +41,6 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "restore",
-    sortOptions = false,
     description = {
       "Creates a new member's data directory from a backup. For point-in-time recovery, add --revision or --time.",
       "Run it for each member of the new cluster with the same arguments except --name and --initial-advertise-peer-urls, or run it for one member and let the others join."
@@ -61,7 +62,7 @@ public final class RestoreCommand extends RepositoryCommand {
   @Option(names = "--revision", paramLabel = "REVISION", defaultValue = "0", description = "restore the state as of this revision")
   private long revision;
 
-  @Option(names = "--time", paramLabel = "TIME", description = "restore the state as of this time (RFC 3339), by the leader's clock")
+  @Option(names = "--time", paramLabel = "TIME", description = "restore the state as of this time on the leader's clock: " + PointInTime.FORMS)
   private String time;
 
   @Option(
@@ -138,6 +139,9 @@ public final class RestoreCommand extends RepositoryCommand {
     }
     try (Repository repository = destination.read(environment)) {
       Selection selection = Selection.of(repository, id, latest, cluster, revision, time, err);
+      if (selection.target() instanceof Target.AtTime at && !at.time().toString().equals(time)) {
+        err.println("restore: give --time " + at.time() + " for the other members, so that all restore the same state");
+      }
       err.println("restore: reading backup " + selection.chain().last().id() + " of " + selection.history().name());
       try (ProgressPorts ports = ProgressPorts.ofCommand(Activity.RESTORING, environment);
           StagedDirectory staged = StagedDirectory.create(dataDir)) {

@@ -71,7 +71,7 @@ class DataReportTest {
   private List<String> dump(Path walDirectory) throws Exception {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     PrintStream print = new PrintStream(out, true, StandardCharsets.UTF_8);
-    new DataReport(root(), walDirectory, print).dump(new EntryPrinter(print, false));
+    new DataReport(root(), walDirectory, print).dump(new EntryPrinter(print, false, false));
     List<String> lines = new ArrayList<>();
     out.toString(StandardCharsets.UTF_8).lines().forEach(line -> lines.add(new String(Base64.getDecoder().decode(line), StandardCharsets.UTF_8)));
     return lines;
@@ -117,7 +117,7 @@ class DataReportTest {
     write(null, 1, List.of(new Entry(1, 1, EntryType.NORMAL, 0, both.toByteArray()), entry(2)));
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     PrintStream print = new PrintStream(out, true, StandardCharsets.UTF_8);
-    new DataReport(root(), null, print).dump(new EntryPrinter(print, false));
+    new DataReport(root(), null, print).dump(new EntryPrinter(print, false, false));
     List<byte[]> lines = out.toString(StandardCharsets.UTF_8).lines().map(Base64.getDecoder()::decode).toList();
     assertThat(lines).hasSize(3);
     assertThat(LogRequest.parseFrom(lines.get(0))).isEqualTo(LogRequest.newBuilder().setHeader(header).setLeaseGrant(grant).build());
