@@ -4,14 +4,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonParser;
 import io.grpc.Status;
+import io.kvorum.protocol.authpb.Permission;
+import io.kvorum.protocol.etcdserverpb.AuthEnableRequest;
+import io.kvorum.protocol.etcdserverpb.AuthGrpc;
+import io.kvorum.protocol.etcdserverpb.AuthRoleAddRequest;
+import io.kvorum.protocol.etcdserverpb.AuthRoleGrantPermissionRequest;
+import io.kvorum.protocol.etcdserverpb.AuthUserAddRequest;
+import io.kvorum.protocol.etcdserverpb.AuthUserGrantRoleRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseGrantRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseRevokeRequest;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.protocol.etcdserverpb.SnapshotRequest;
+import io.kvorum.server.base.Await;
+import io.kvorum.server.cli.KeyRange;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
@@ -142,6 +152,44 @@ class UndoCommandTest {
     assertHolds("l/", "{l/ended=v, l/kept=v@3, l/reused=v@2}");
     world.run(undo + " --leases=all --to=m/ --from-endpoints=" + world.member.url).output();
     assertHolds("m/", "{m/ended=v, m/kept=v, m/reused=v}");
+  }
+
+  @Test
+  void anAgeIsPinnedToItsRevision() throws Exception {
+    long written = System.currentTimeMillis() / 1_000;
+    Await.until("the next second", 30, () -> System.currentTimeMillis() / 1_000 > written);
+    assertThat(world.run("undo p/b --to=copy --time=0s").output())
+        .contains("kvorum undo p/b --to=copy --rev=7 --base-rev=7 --apply");
+    // Like etcd, the proxy has no times.
+    world.intervene(world.kv::txn);
+    assertThat(world.run("undo p/b --time=1s").error(1)).contains("give --rev");
+  }
+
+  @Test
+  void permissionForThePrefixSufficesAndTheSourceGetsNoCredentials() throws Exception {
+    var auth = AuthGrpc.newBlockingStub(world.member.channel);
+    for (String name : List.of("root", "app")) {
+      auth.userAdd(AuthUserAddRequest.newBuilder().setName(name).setPassword("pw").build());
+      auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(name).build());
+      auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(name).build());
+    }
+    KeyRange range = KeyRange.prefix("p/");
+    var grant = AuthRoleGrantPermissionRequest.newBuilder().setName("app");
+    grant
+        .getPermBuilder()
+        .setPermType(Permission.Type.READWRITE)
+        .setKey(range.key())
+        .setRangeEnd(range.end());
+    auth.roleGrantPermission(grant.build());
+    world.put("other", "write");
+    auth.authEnable(AuthEnableRequest.getDefaultInstance());
+    world.environment.put("ETCDCTL_USER", "app:pw");
+
+    assertThat(world.run(UNDO + " --base-rev=7 --apply").output()).contains("Done");
+    assertThat(world.run(UNDO + " --to=q/ --apply").error(1)).contains("permission denied");
+    String remote = UNDO + " --from-endpoints=" + world.member.url;
+    assertThat(world.run(remote).error(1)).contains("user name is empty", "--from-user");
+    assertThat(world.run(remote + " --from-user=app:pw").output()).contains("0 to create");
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.kvorum.server.undo;
 
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
+import io.kvorum.client.Calls;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.PointInTime;
 import io.kvorum.server.base.ScratchDirectory;
@@ -138,6 +139,8 @@ public final class UndoCommand extends ClientCommand {
     } catch (StatusRuntimeException failed) {
       if (EtcdError.COMPACTED.is(failed.getStatus())) {
         throw new IOException("the revision is compacted; use --from-backup", failed);
+      } else if (remote && Calls.isRefusal(failed.getStatus())) {
+        warn("one of the two clusters denies access; for the source, use --from-user");
       }
       throw failed;
     } finally {
