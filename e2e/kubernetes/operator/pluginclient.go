@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 
 	"kvorum.io/e2e/harness/suite"
@@ -23,5 +24,14 @@ func (d deployed) servesThePlugin() error {
 	return suite.InOrder(
 		prints("OK", "put", "plugin/a", value),
 		prints(value, "get", "plugin/", "--prefix"),
-		prints("1", "etcdctl", "del", "plugin/a"))
+		prints("1", "etcdctl", "del", "plugin/a"),
+		func() error {
+			out, err := d.plugin("-n", d.namespace, "history", d.name, "plugin/a")
+			put := regexp.MustCompile(`(\d+) +\d{4}-\S+ +PUT`).FindStringSubmatch(out)
+			if put == nil {
+				return fmt.Errorf("kubectl kvorum history shows no put with a time in %q: %v", out, err)
+			}
+			return prints("kubectl kvorum -n "+d.namespace+" undo "+d.name, "undo", "plugin/a", "--rev", put[1], "--apply")()
+		},
+		prints(value, "etcdctl", "get", "plugin/a"))
 }

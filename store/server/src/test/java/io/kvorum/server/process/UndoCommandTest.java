@@ -215,7 +215,7 @@ class UndoCommandTest {
         JsonParser.parseString(world.run(undo + " -w json").output().lines().toList().getLast());
     assertThat(summary.getAsJsonObject().get("apply").getAsString())
         .startsWith("kubectl kvorum undo demo p/a --to")
-        .doesNotContain("--user");
+        .contains("--user=me ");
   }
 
   @Test

@@ -21,7 +21,7 @@ record CommandText(CommandSpec spec, Map<String, String> environment) {
       String name = option.longestName();
       boolean connects = Stream.of(ConnectionFlag.values()).anyMatch(f -> f.option().equals(name));
       boolean secret = name.endsWith("-password") || name.endsWith("-token");
-      if (secret || !(connects ? launcher.isEmpty() : kept.test(name))) {
+      if (secret || !(connects || kept.test(name))) {
         continue;
       }
       for (String value : option.originalStringValues()) {
