@@ -44,6 +44,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.LongFunction;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -118,7 +119,18 @@ public final class Session implements AutoCloseable {
   /** Sends a request to one of these endpoints. */
   public <Q, R> R call(List<Address> endpoints, Kind kind, MethodDescriptor<Q, R> method, Q request)
       throws IOException, InterruptedException {
-    return call(endpoints, kind, deadline -> unary(kind, method, request, deadline));
+    return call(endpoints, kind, method, request, UnaryOperator.identity());
+  }
+
+  /** Sends a request to one of these endpoints, through a wrapper of its channel. */
+  <Q, R> R call(
+      List<Address> endpoints,
+      Kind kind,
+      MethodDescriptor<Q, R> method,
+      Q request,
+      UnaryOperator<Channel> wrapper)
+      throws IOException, InterruptedException {
+    return call(endpoints, kind, until -> unary(kind, method, request, until).compose(wrapper));
   }
 
   private <R> R call(List<Address> endpoints, Kind kind, LongFunction<Function<Channel, R>> until)
