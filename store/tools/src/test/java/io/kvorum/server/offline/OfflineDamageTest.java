@@ -198,7 +198,12 @@ class OfflineDamageTest {
   }
 
   private Map<String, String> imported() throws Exception {
-    Result result = run(ImportCommand::new, data + ".db", "--data-dir", data + ".imported");
+    Result result =
+        run(
+            (result, progress) -> new ImportCommand(result, progress, Map.of()),
+            data + ".db",
+            "--data-dir",
+            data + ".imported");
     assertThat(result.status()).as(result.err()).isZero();
     try (LoneMember member = new LoneMember(Path.of(data + ".imported"))) {
       RangeRequest all =
