@@ -120,7 +120,7 @@ rules:
   verbs: [get, list, watch]
 - apiGroups: [""]
   resources: [persistentvolumes]
-  verbs: [get]
+  verbs: [get, list, watch]
 - apiGroups: [storage.k8s.io]
   resources: [storageclasses, csidrivers]
   verbs: [get]
@@ -187,7 +187,7 @@ rules:
   verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [""]
   resources: [configmaps]
-  verbs: [get, create, patch, delete]
+  verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [""]
   resources: [secrets]
   verbs: [get, list, watch, create, patch, delete]
@@ -205,7 +205,7 @@ rules:
   verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
-  verbs: [get, create, patch, delete]
+  verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [create, list]
@@ -514,7 +514,8 @@ spec:
             path: /q/health/ready
             port: http
           periodSeconds: 1
-          failureThreshold: 120
+          timeoutSeconds: 5
+          failureThreshold: 600
         livenessProbe:
           httpGet:
             path: /q/health/live

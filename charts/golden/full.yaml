@@ -165,7 +165,7 @@ rules:
   verbs: [get, list, watch]
 - apiGroups: [""]
   resources: [persistentvolumes]
-  verbs: [get]
+  verbs: [get, list, watch]
 - apiGroups: [storage.k8s.io]
   resources: [storageclasses, csidrivers]
   verbs: [get]
@@ -360,7 +360,7 @@ rules:
   verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [""]
   resources: [configmaps]
-  verbs: [get, create, patch, delete]
+  verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [""]
   resources: [secrets]
   verbs: [get, list, watch, create, patch, delete]
@@ -378,7 +378,7 @@ rules:
   verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
-  verbs: [get, create, patch, delete]
+  verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [create, list]
@@ -451,7 +451,7 @@ rules:
   verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [""]
   resources: [configmaps]
-  verbs: [get, create, patch, delete]
+  verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [""]
   resources: [secrets]
   verbs: [get, list, watch, create, patch, delete]
@@ -469,7 +469,7 @@ rules:
   verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
-  verbs: [get, create, patch, delete]
+  verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [create, list]
@@ -813,7 +813,8 @@ spec:
             path: /q/health/ready
             port: http
           periodSeconds: 1
-          failureThreshold: 120
+          timeoutSeconds: 5
+          failureThreshold: 600
         livenessProbe:
           httpGet:
             path: /q/health/live

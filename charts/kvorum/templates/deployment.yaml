@@ -138,7 +138,8 @@ spec:
             path: /q/health/ready
             port: http
           periodSeconds: 1
-          failureThreshold: 120
+          timeoutSeconds: 5
+          failureThreshold: 600
         livenessProbe:
           httpGet:
             path: /q/health/live

@@ -13,14 +13,18 @@ import io.kvorum.operator.workload.AgentSecret;
 @ControllerConfiguration(name = "kvorumagentsecret", informer = @Informer(labelSelector = AgentSecret.CLUSTER), generationAwareEventProcessing = false)
 public final class AgentSecretReconciler implements Reconciler<Secret> {
   private final OrphanedSecrets orphans;
+  private final Informers informers;
 
-  public AgentSecretReconciler(OrphanedSecrets orphans) {
+  public AgentSecretReconciler(OrphanedSecrets orphans, Informers informers) {
+    this.informers = informers;
     this.orphans = orphans;
   }
 
   @Override
   public UpdateControl<Secret> reconcile(Secret secret, Context<Secret> context) {
-    orphans.deleteIfOver(secret);
+    if (AgentSecret.cluster(secret).filter(informers::hasCluster).isEmpty()) {
+      orphans.deleteIfOver(secret);
+    }
     return UpdateControl.noUpdate();
   }
 }

@@ -1,7 +1,6 @@
 package io.kvorum.operator;
 
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
-import io.javaoperatorsdk.operator.api.config.informer.InformerEventSourceConfiguration;
 import io.javaoperatorsdk.operator.api.reconciler.EventSourceContext;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.javaoperatorsdk.operator.processing.event.source.EventSource;
@@ -25,10 +24,9 @@ public final class BackupInformers implements BackupCaches {
     backups = context.getPrimaryCache();
     jobs =
         new InformerEventSource<>(
-            InformerEventSourceConfiguration.from(Job.class, KvorumBackup.class)
+            Informers.paged(Job.class, KvorumBackup.class)
                 .withLabelSelector(Names.BACKUP_JOB)
                 .withSecondaryToPrimaryMapper(BackupInformers::backupOf)
-                .withNamespacesInheritedFromController()
                 .build(),
             context);
     return List.of(jobs);
@@ -45,9 +43,8 @@ public final class BackupInformers implements BackupCaches {
     schedules = context.getPrimaryCache();
     return List.of(
         new InformerEventSource<>(
-            InformerEventSourceConfiguration.from(KvorumBackup.class, KvorumBackupSchedule.class)
+            Informers.paged(KvorumBackup.class, KvorumBackupSchedule.class)
                 .withSecondaryToPrimaryMapper(this::schedulesOf)
-                .withNamespacesInheritedFromController()
                 .build(),
             context));
   }

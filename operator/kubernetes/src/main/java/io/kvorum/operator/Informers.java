@@ -1,18 +1,23 @@
 package io.kvorum.operator;
 
+import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Node;
-import io.fabric8.kubernetes.api.model.NodeCondition;
+import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.Service;
+import io.fabric8.kubernetes.api.model.networking.v1.NetworkPolicy;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
+import io.fabric8.kubernetes.client.KubernetesClient;
 import io.javaoperatorsdk.operator.api.config.informer.InformerEventSourceConfiguration;
 import io.javaoperatorsdk.operator.api.reconciler.EventSourceContext;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.javaoperatorsdk.operator.processing.event.source.IndexerResourceCache;
 import io.javaoperatorsdk.operator.processing.event.source.informer.InformerEventSource;
+import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumCluster;
@@ -21,6 +26,7 @@ import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.runtime.kubernetes.Caches;
+import io.kvorum.operator.workload.Declaration.ClusterRef;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,98 +39,158 @@ import java.util.stream.Collectors;
 
 /** What wakes the reconciler, and the caches behind it. Pods and claims are watched by label, so that nobody else's are kept. */
 public final class Informers implements Caches {
+  /** The objects in one response to a list. */
+  public static final long PAGE = 250;
+
+  /** Of these, the operator needs to know only whether they have changed. */
+  static final List<Class<? extends HasMetadata>> APPLIED = List.of(Service.class, PodDisruptionBudget.class, ConfigMap.class, NetworkPolicy.class);
+
+  static final String BY_CLUSTER = "cluster";
+  private static final String BY_NODE = "node";
+
+  private final KubernetesClient reducing;
+  private final Map<Class<?>, InformerEventSource<? extends HasMetadata, KvorumCluster>> byKind = new ConcurrentHashMap<>();
+  private volatile Optional<InformerEventSource<Secret, KvorumCluster>> secrets = Optional.empty();
+  private volatile Optional<InformerEventSource<PersistentVolume, KvorumCluster>> volumes = Optional.empty();
   private volatile IndexerResourceCache<KvorumCluster> clusters;
   private volatile InformerEventSource<Pod, KvorumCluster> pods;
   private volatile InformerEventSource<PersistentVolumeClaim, KvorumCluster> claims;
   private volatile InformerEventSource<KvorumOperation, KvorumCluster> operations;
   private volatile InformerEventSource<KvorumBackup, KvorumCluster> backups;
   private volatile InformerEventSource<KvorumBackupSchedule, KvorumCluster> schedules;
-  private volatile Optional<InformerEventSource<Service, KvorumCluster>> services = Optional.empty();
-  private volatile Optional<InformerEventSource<PodDisruptionBudget, KvorumCluster>> budgets = Optional.empty();
   private volatile InformerEventSource<Node, KvorumCluster> nodes;
   private final Map<ResourceID, List<String>> workloadProblems = new ConcurrentHashMap<>();
   private final Map<ResourceID, CredentialsReport> credentials = new ConcurrentHashMap<>();
 
+  /** Takes a client with the serialization of {@link ReducedObjects}. */
+  public Informers(KubernetesClient reducing) {
+    this.reducing = reducing;
+  }
+
   List<EventSource<?, KvorumCluster>> sources(EventSourceContext<KvorumCluster> context) {
     clusters = context.getPrimaryCache();
-    pods = source(Pod.class, context);
-    claims = source(PersistentVolumeClaim.class, context);
-    services = deletions(Service.class, context);
-    budgets = deletions(PodDisruptionBudget.class, context);
-    InformerEventSource<KvorumMember, KvorumCluster> members = source(KvorumMember.class, context);
+    pods = labelled(reduced(Pod.class), context);
+    pods.addIndexer(BY_NODE, pod -> List.of(Api.orEmpty(pod.getSpec().getNodeName())));
+    claims = labelled(reduced(PersistentVolumeClaim.class), context);
     operations = about(KvorumOperation.class, operation -> operation.getSpec().clusterRef(), context);
     backups = about(KvorumBackup.class, backup -> backup.getSpec().clusterRef(), context);
     schedules = about(KvorumBackupSchedule.class, schedule -> schedule.getSpec().clusterRef(), context);
     nodes =
         new InformerEventSource<>(
-            InformerEventSourceConfiguration.from(Node.class, KvorumCluster.class)
-                .withSecondaryToPrimaryMapper(node -> clusters.list(cluster -> true).map(ResourceID::fromResource).collect(Collectors.toSet()))
-                .withOnUpdateFilter(Informers::matters)
-                .withWatchAllNamespaces()
-                .build(),
-            context);
-    List<EventSource<?, KvorumCluster>> sources = new ArrayList<>(List.of(pods, claims, members, operations, backups, schedules, nodes));
-    services.ifPresent(sources::add);
-    budgets.ifPresent(sources::add);
+            reduced(Node.class).withSecondaryToPrimaryMapper(this::concerned).withOnUpdateFilter(Informers::matters).withWatchAllNamespaces().build(), context);
+    List<EventSource<?, KvorumCluster>> sources =
+        new ArrayList<>(List.of(pods, claims, labelled(reduced(KvorumMember.class), context), operations, backups, schedules, nodes));
+    var watched = context.getControllerConfiguration().getInformerConfig();
+    // Without a Service, clients cannot connect, and without its PodDisruptionBudget, a drain can break the quorum. So a deletion does not wait for a timer.
+    APPLIED.stream()
+        .filter(new WatchPermission(context.getClient(), watched.watchAllNamespaces() ? Set.of("") : watched.getNamespaces())::isGranted)
+        .forEach(kind -> sources.add(labelled(reduced(kind).withOnAddFilter(_ -> false).withOnUpdateFilter((_, _) -> false), context)));
+    if (new WatchPermission(context.getClient(), Set.of("")).isGranted(PersistentVolume.class)) {
+      volumes = Optional.of(new InformerEventSource<>(reduced(PersistentVolume.class).withGenericFilter(_ -> false).withWatchAllNamespaces().build(), context));
+    }
+    volumes.ifPresent(sources::add);
     return sources;
+  }
+
+  /** These wake the reconciler of users: a new CA must reach the Secrets of clients before the members show certificates of it. */
+  EventSource<Secret, KvorumCluster> secretSource(EventSourceContext<KvorumCluster> context) {
+    var shared = reduced(Secret.class).withName("cluster-secrets").withGenericFilter(secret -> !secret.getMetadata().getLabels().containsKey(Names.MEMBER));
+    secrets = Optional.of(labelled(shared, context));
+    return secrets.get();
+  }
+
+  /** With a mapper to secondary resources, the SDK keeps no index of its own, which nothing here would read. */
+  static <T extends HasMetadata> InformerEventSourceConfiguration.Builder<T> paged(Class<T> kind, Class<? extends HasMetadata> primary) {
+    return InformerEventSourceConfiguration.from(kind, primary)
+        .withInformerListLimit(PAGE).withPrimaryToSecondaryMapper(_ -> Set.of()).withNamespacesInheritedFromController();
+  }
+
+  <T extends HasMetadata> InformerEventSourceConfiguration.Builder<T> reduced(Class<T> kind) {
+    return paged(kind, KvorumCluster.class).withKubernetesClient(reducing);
   }
 
   /** Objects that name their cluster in their specification. */
   private static <T extends HasMetadata> InformerEventSource<T, KvorumCluster> about(
       Class<T> kind, Function<T, String> cluster, EventSourceContext<KvorumCluster> context) {
-    return new InformerEventSource<>(
-        InformerEventSourceConfiguration.from(kind, KvorumCluster.class)
-            .withSecondaryToPrimaryMapper(object -> Set.of(new ResourceID(cluster.apply(object), object.getMetadata().getNamespace())))
-            .withNamespacesInheritedFromController()
-            .build(),
-        context);
+    return indexed(paged(kind, KvorumCluster.class), object -> Optional.of(new ClusterRef(object.getMetadata().getNamespace(), cluster.apply(object))), context);
   }
 
-  private static <T extends HasMetadata> InformerEventSource<T, KvorumCluster> source(Class<T> kind, EventSourceContext<KvorumCluster> context) {
-    return new InformerEventSource<>(labelled(kind).build(), context);
+  private <T extends HasMetadata> InformerEventSource<T, KvorumCluster> labelled(
+      InformerEventSourceConfiguration.Builder<T> informer, EventSourceContext<KvorumCluster> context) {
+    var source = indexed(informer.withLabelSelector(Names.CLUSTER), object -> Optional.of(clusterOf(object)), context);
+    byKind.put(source.resourceType(), source);
+    return source;
   }
 
-  /** Without a Service, clients cannot connect, and without its PodDisruptionBudget, a drain can break the quorum. Their repair must not wait for a timer. */
-  private static <T extends HasMetadata> Optional<InformerEventSource<T, KvorumCluster>> deletions(Class<T> kind, EventSourceContext<KvorumCluster> context) {
-    var watched = context.getControllerConfiguration().getInformerConfig();
-    if (!new WatchPermission(context.getClient(), watched.watchAllNamespaces() ? Set.of("") : watched.getNamespaces()).isGranted(kind)) {
-      return Optional.empty();
-    }
-    return Optional.of(new InformerEventSource<>(labelled(kind).withOnAddFilter(_ -> false).withOnUpdateFilter((_, _) -> false).build(), context));
+  /** Each object wakes its cluster, and is indexed by it. */
+  static <T extends HasMetadata> InformerEventSource<T, KvorumCluster> indexed(
+      InformerEventSourceConfiguration.Builder<T> informer, Function<T, Optional<ClusterRef>> cluster, EventSourceContext<KvorumCluster> context) {
+    informer.withSecondaryToPrimaryMapper(object -> cluster.apply(object).map(Informers::id).map(Set::of).orElse(Set.of()));
+    var source = new InformerEventSource<T, KvorumCluster>(informer.build(), context);
+    source.addIndexer(BY_CLUSTER, object -> cluster.apply(object).map(ClusterRef::toString).stream().toList());
+    return source;
   }
 
-  private static <T extends HasMetadata> InformerEventSourceConfiguration.Builder<T> labelled(Class<T> kind) {
-    return InformerEventSourceConfiguration.from(kind, KvorumCluster.class)
-        .withLabelSelector(Names.CLUSTER)
-        .withSecondaryToPrimaryMapper(
-            object -> Set.of(new ResourceID(object.getMetadata().getLabels().get(Names.CLUSTER), object.getMetadata().getNamespace())))
-        .withNamespacesInheritedFromController();
+  private static <T extends HasMetadata> List<T> ofCluster(InformerEventSource<T, KvorumCluster> source, String namespace, String cluster) {
+    return source.byIndex(BY_CLUSTER, new ClusterRef(namespace, cluster).toString());
+  }
+
+  private static ClusterRef clusterOf(HasMetadata object) {
+    return new ClusterRef(object.getMetadata().getNamespace(), object.getMetadata().getLabels().get(Names.CLUSTER));
+  }
+
+  private static ResourceID id(ClusterRef cluster) {
+    return new ResourceID(cluster.name(), cluster.namespace());
+  }
+
+  /** The clusters with a member on the node. Others look for a better node on their timer. */
+  private Set<ResourceID> concerned(Node node) {
+    List<Pod> members = pods.isRunning() ? pods.byIndex(BY_NODE, node.getMetadata().getName()) : List.of();
+    return members.stream().map(pod -> id(clusterOf(pod))).collect(Collectors.toSet());
   }
 
   @Override
-  public boolean misses(HasMetadata object) {
-    return switch (object) {
-      case Service _ -> services.filter(cache -> cache.get(ResourceID.fromResource(object)).isEmpty()).isPresent();
-      case PodDisruptionBudget _ -> budgets.filter(cache -> cache.get(ResourceID.fromResource(object)).isEmpty()).isPresent();
-      default -> false;
-    };
+  public Optional<String> version(HasMetadata object) {
+    return Optional.ofNullable(byKind.get(object.getClass()))
+        .filter(InformerEventSource::isRunning)
+        .map(cache -> cache.get(ResourceID.fromResource(object)).map(found -> found.getMetadata().getResourceVersion()).orElse(""));
   }
 
-  /** Kubelets report every few seconds; only what may move a leader or a member wakes anybody. */
+  @Override
+  public Optional<Map<String, String>> versions(String namespace, String cluster) {
+    if (!byKind.keySet().containsAll(APPLIED) || secrets(namespace, cluster).isEmpty()) {
+      return Optional.empty();
+    }
+    List<HasMetadata> all = new ArrayList<>(clusters.get(new ResourceID(cluster, namespace)).stream().toList());
+    byKind.values().forEach(cache -> all.addAll(ofCluster(cache, namespace, cluster)));
+    return Optional.of(Caches.versions(all));
+  }
+
+  @Override
+  public Optional<List<Secret>> secrets(String namespace, String cluster) {
+    return secrets.filter(InformerEventSource::isRunning).map(cache -> ofCluster(cache, namespace, cluster));
+  }
+
+  @Override
+  public Optional<Boolean> isVolumeDeleting(String name) {
+    return volumes.flatMap(cache -> cache.get(new ResourceID(name))).map(HasMetadata::isMarkedForDeletion);
+  }
+
+  /** Whether the cache has this cluster, and it is not being deleted. Only the API server can tell that there is none. */
+  boolean hasCluster(ClusterRef cluster) {
+    return pods.isRunning() && clusters.get(id(cluster)).filter(found -> !found.isMarkedForDeletion()).isPresent();
+  }
+
+  /** A reduced status has no heartbeats, so only what may move a leader or a member wakes anybody. */
   private static boolean matters(Node now, Node before) {
-    return !Objects.equals(now.getSpec().getUnschedulable(), before.getSpec().getUnschedulable())
-        || !Objects.equals(now.getSpec().getTaints(), before.getSpec().getTaints())
+    return !Objects.equals(now.getSpec(), before.getSpec())
         || !Objects.equals(now.getMetadata().getLabels(), before.getMetadata().getLabels())
-        || !ready(now).equals(ready(before));
-  }
-
-  private static Optional<String> ready(Node node) {
-    return node.getStatus().getConditions().stream().filter(condition -> condition.getType().equals("Ready")).map(NodeCondition::getStatus).findFirst();
+        || !Objects.equals(now.getStatus(), before.getStatus());
   }
 
   @Override
   public List<Pod> pods(String namespace, String cluster) {
-    return pods.list(namespace, pod -> cluster.equals(pod.getMetadata().getLabels().get(Names.CLUSTER))).toList();
+    return ofCluster(pods, namespace, cluster);
   }
 
   @Override
@@ -134,7 +200,7 @@ public final class Informers implements Caches {
 
   @Override
   public List<PersistentVolumeClaim> claims(String namespace, String cluster) {
-    return claims.list(namespace, claim -> cluster.equals(claim.getMetadata().getLabels().get(Names.CLUSTER))).toList();
+    return ofCluster(claims, namespace, cluster);
   }
 
   @Override
@@ -144,7 +210,7 @@ public final class Informers implements Caches {
 
   @Override
   public List<KvorumOperation> operations(String namespace, String cluster) {
-    return operations.list(namespace, operation -> cluster.equals(operation.getSpec().clusterRef())).toList();
+    return ofCluster(operations, namespace, cluster);
   }
 
   @Override
@@ -169,11 +235,7 @@ public final class Informers implements Caches {
 
   /** Told by those that look after workloads. */
   public void workloadProblems(ResourceID cluster, List<String> problems) {
-    if (problems.isEmpty()) {
-      workloadProblems.remove(cluster);
-    } else {
-      workloadProblems.put(cluster, List.copyOf(problems));
-    }
+    workloadProblems.compute(cluster, (_, _) -> problems.isEmpty() ? null : List.copyOf(problems));
   }
 
   @Override

@@ -9,6 +9,7 @@ import io.kvorum.operator.crd.KvorumUser;
 import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime;
 import io.kvorum.operator.runtime.kubernetes.UserObjects;
 import io.kvorum.operator.users.UserStatus;
+import io.kvorum.operator.workload.Declaration.ClusterRef;
 import java.util.Set;
 
 /**
@@ -20,9 +21,12 @@ public final class UserAdmission implements Reconciler<KvorumUser> {
   private final KubernetesRuntime.Installation installation;
   private final Set<String> watched;
   private final UserObjects objects;
+  private final Informers informers;
 
   /** Looks for clusters in the watched namespaces, or in all if none is given. */
-  public UserAdmission(KubernetesRuntime.Installation installation, Set<String> watched) {
+  public UserAdmission(
+      KubernetesRuntime.Installation installation, Informers informers, Set<String> watched) {
+    this.informers = informers;
     this.installation = installation;
     this.watched = Set.copyOf(watched);
     this.objects = new UserObjects(installation);
@@ -42,6 +46,10 @@ public final class UserAdmission implements Reconciler<KvorumUser> {
   private boolean hasCluster(KvorumUser user) {
     if (!watched.isEmpty() && !watched.contains(user.clusterNamespace())) {
       return false;
+    }
+    if (informers.hasCluster(
+        new ClusterRef(user.clusterNamespace(), user.getSpec().clusterRef()))) {
+      return true;
     }
     // Reads from the API server, because another controller's cache may still be empty.
     KvorumCluster cluster =

@@ -1,18 +1,17 @@
 package io.kvorum.operator;
 
 import io.fabric8.kubernetes.api.model.Secret;
-import io.javaoperatorsdk.operator.api.config.informer.InformerEventSourceConfiguration;
 import io.javaoperatorsdk.operator.api.reconciler.EventSourceContext;
-import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.javaoperatorsdk.operator.processing.event.source.informer.InformerEventSource;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumUser;
 import io.kvorum.operator.runtime.kubernetes.UserCaches;
 import io.kvorum.operator.users.UserSecret;
+import io.kvorum.operator.workload.Declaration.ClusterRef;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Optional;
 
 /** Watches KvorumUsers and their Secrets, and triggers a reconcile of their cluster's users. */
 public final class UserInformers implements UserCaches {
@@ -21,34 +20,21 @@ public final class UserInformers implements UserCaches {
 
   List<EventSource<?, KvorumCluster>> sources(EventSourceContext<KvorumCluster> context) {
     users =
-        new InformerEventSource<>(
-            InformerEventSourceConfiguration.from(KvorumUser.class, KvorumCluster.class)
-                .withName("users")
-                .withSecondaryToPrimaryMapper(
-                    user ->
-                        Set.of(
-                            new ResourceID(user.getSpec().clusterRef(), user.clusterNamespace())))
-                .withNamespacesInheritedFromController()
-                .build(),
+        Informers.indexed(
+            Informers.paged(KvorumUser.class, KvorumCluster.class).withName("users"),
+            user ->
+                Optional.of(new ClusterRef(user.clusterNamespace(), user.getSpec().clusterRef())),
             context);
-    secrets =
-        new InformerEventSource<>(
-            InformerEventSourceConfiguration.from(Secret.class, KvorumCluster.class)
-                .withName("user-secrets")
-                .withLabelSelector(UserSecret.USER)
-                .withSecondaryToPrimaryMapper(UserInformers::clusters)
-                .withNamespacesInheritedFromController()
-                .build(),
-            context);
+    var labelled =
+        Informers.paged(Secret.class, KvorumCluster.class).withLabelSelector(UserSecret.USER);
+    secrets = Informers.indexed(labelled.withName("user-secrets"), UserInformers::cluster, context);
     return List.of(users, secrets);
   }
 
-  private static Set<ResourceID> clusters(Secret secret) {
+  private static Optional<ClusterRef> cluster(Secret secret) {
     Map<String, String> labels = secret.getMetadata().getLabels();
-    String name = labels.get(UserSecret.CLUSTER);
-    return name == null
-        ? Set.of()
-        : Set.of(new ResourceID(name, labels.get(UserSecret.CLUSTER_NAMESPACE)));
+    return Optional.ofNullable(labels.get(UserSecret.CLUSTER))
+        .map(name -> new ClusterRef(labels.get(UserSecret.CLUSTER_NAMESPACE), name));
   }
 
   @Override

@@ -24,8 +24,8 @@ record WatchPermission(KubernetesClient client, Set<String> namespaces) {
     if (!granted) {
       LOG.log(
           Level.WARNING,
-          "the operator may not list and watch {0}, so it needs up to 90 s to re-create a deleted"
-              + " one; grant both verbs as the current chart does, and restart the operator",
+          "the operator may not list and watch {0}, so it polls them and sends more"
+              + " requests; grant both verbs as the current chart does, and restart the operator",
           HasMetadata.getPlural(kind));
     }
     return granted;

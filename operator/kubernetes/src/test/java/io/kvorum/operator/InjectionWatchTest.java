@@ -37,7 +37,7 @@ class InjectionWatchTest {
 
   @Test
   void aPodThatWantsNoAgentGetsNoEvent() {
-    watch(Duration.ofSeconds(10)).look(pod("false", ""));
+    watch(Duration.ofSeconds(10)).report(List.of(pod("false", "")), whole -> whole);
 
     assertThat(events).isEmpty();
   }
@@ -45,8 +45,8 @@ class InjectionWatchTest {
   @Test
   void aPodWithoutAnAgentIsToldOnceWithTheReason() {
     InjectionWatch watch = watch(Duration.ofSeconds(10));
-    watch.look(pod("none", ""));
-    watch.look(pod("none", ""));
+    watch.report(List.of(pod("none", "")), whole -> whole);
+    watch.report(List.of(pod("none", "")), whole -> whole);
 
     assertThat(events)
         .containsExactly(
@@ -56,7 +56,7 @@ class InjectionWatchTest {
 
   @Test
   void aPodThatTheWebhookMissedIsToldSo() {
-    watch(Duration.ofSeconds(10)).look(pod("kv", ""));
+    watch(Duration.ofSeconds(10)).report(List.of(pod("kv", "")), whole -> whole);
 
     assertThat(events).singleElement().satisfies(event -> assertThat(event.message()).contains("the webhook was not called or did not respond"));
   }
@@ -66,23 +66,25 @@ class InjectionWatchTest {
     Pod pod = pod("kv", "initContainers: [{name: kvorum-agent}], ");
     pod.getMetadata().setAnnotations(Map.of("kvorum.io/injection-warnings", "one\ntwo"));
     InjectionWatch watch = watch(Duration.ZERO);
-    watch.look(pod);
-    watch.look(pod);
+    watch.report(List.of(pod), whole -> whole);
+    watch.report(List.of(pod), whole -> whole);
 
     assertThat(events).containsExactly(new PlannedEvent(EventReason.INJECTION_INCOMPLETE, "", "one | two"));
   }
 
   @Test
   void aPodThatWasJustMadeIsLookedAtAgain() {
-    assertThat(watch(Duration.ofSeconds(2)).look(pod("none", ""))).isEqualTo(Duration.ofSeconds(3));
+    watch(Duration.ofSeconds(2)).report(List.of(pod("none", "")), whole -> whole);
     assertThat(events).isEmpty();
+    watch(InjectionWatch.GRACE).report(List.of(pod("none", "")), whole -> whole);
+    assertThat(events).hasSize(1);
   }
 
   @Test
   void nothingIsToldOfAPodWithAnAgentOrOneThatHasEnded() {
     InjectionWatch watch = watch(Duration.ofSeconds(10));
-    watch.look(pod("kv", "initContainers: [{name: kvorum-agent}], "));
-    watch.look(pod("kv", "status: {phase: Succeeded}\n"));
+    watch.report(List.of(pod("kv", "initContainers: [{name: kvorum-agent}], ")), whole -> whole);
+    watch.report(List.of(pod("kv", "status: {phase: Succeeded}\n")), whole -> whole);
 
     assertThat(events).isEmpty();
   }

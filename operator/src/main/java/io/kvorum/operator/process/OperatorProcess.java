@@ -17,6 +17,7 @@ import io.kvorum.operator.BackupReconciler;
 import io.kvorum.operator.ClusterReconciler;
 import io.kvorum.operator.Informers;
 import io.kvorum.operator.OperationAdmission;
+import io.kvorum.operator.ReducedObjects;
 import io.kvorum.operator.ScheduleReconciler;
 import io.kvorum.operator.UserAdmission;
 import io.kvorum.operator.UserInformers;
@@ -54,7 +55,6 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -75,9 +75,6 @@ public final class OperatorProcess {
   /** What is under way may end by itself for so long. The lease is renewed meanwhile, and a pod has half a minute. */
   private static final Duration ENDING = Duration.ofSeconds(10);
 
-  /** Objects that are worked on at once; each waits for one place at most. */
-  private static final int AT_ONCE = 50;
-
   private static final int RETRY_FIRST_MILLIS = 1_000;
   private static final double RETRY_GROWTH = 1.5;
   private static final int RETRY_MAX_MILLIS = 30_000;
@@ -86,8 +83,7 @@ public final class OperatorProcess {
   private final Vertx vertx;
 
   /** Everything that acts, but for the webhook's certificate. What comes after its end is dropped: another operator sees to it. */
-  private final ThreadPoolExecutor acting =
-      new ThreadPoolExecutor(AT_ONCE, AT_ONCE, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>(), new ThreadPoolExecutor.DiscardPolicy());
+  private final ThreadPoolExecutor acting = new ReconcileExecutor(Duration.ofMinutes(2));
 
   private volatile KubernetesClient client;
   private volatile Operator operator;
@@ -108,13 +104,15 @@ public final class OperatorProcess {
     if (settings.updatesKinds()) {
       CrdInstaller.update(client);
     }
-    Informers informers = new Informers();
+    Informers informers = new Informers(new KubernetesClientBuilder().withKubernetesSerialization(ReducedObjects.ofClusters()).build());
     // The pod's name alone would be that of the container before a restart, too.
     String identity = settings.instance() + "_" + UUID.randomUUID();
     leadership = settings.leaseNamespace().isEmpty() ? Optional.empty() : Optional.of(leadership(settings, client, clock, identity));
     BooleanSupplier leads = () -> leadership.map(LeaseMonitor::holds).orElse(true);
+    // Reconciles have their own connections and threads, so that they delay neither the Lease nor the webhook.
     KubernetesRuntime.Installation installation =
-        new KubernetesRuntime.Installation(client, informers, settings.defaults(), clock, new SecureRandom(), settings.instance(), leads, settings.leaseNamespace())
+        new KubernetesRuntime.Installation(
+                new KubernetesClientBuilder().build(), informers, settings.defaults(), clock, new SecureRandom(), settings.instance(), leads, settings.leaseNamespace())
             .restoringFrom(Settings.restoreSources(System.getenv()));
     Operator made = operator(settings, client, identity);
     StatusAuthor author = new StatusAuthor(identity, settings.leaseNamespace(), settings.publicLease());
@@ -125,10 +123,10 @@ public final class OperatorProcess {
     // Backups are kept by the hundred; one that is at its end is looked at when something happens to it.
     made.register(new BackupReconciler(backups, runtime), override -> watch(override, settings).withReconciliationMaxInterval(LOOK_SELDOM));
     made.register(new ScheduleReconciler(backups, runtime), override -> watch(override, settings));
-    WorkloadInformers workloads = new WorkloadInformers();
+    WorkloadInformers workloads = new WorkloadInformers(informers, new KubernetesClientBuilder().withKubernetesSerialization(ReducedObjects.ofAgentPods()).build());
     Optional<UserInformers> users = UserObjects.served(client, settings.namespaces()) ? Optional.of(new UserInformers()) : Optional.empty();
     if (users.isPresent()) {
-      made.register(new UserAdmission(installation, settings.namespaces()), override -> watch(override, settings));
+      made.register(new UserAdmission(installation, informers, settings.namespaces()), override -> watch(override, settings));
     }
     PodEvictions evictions = new PodEvictions(client, new EventPublisher(client, clock, settings.instance()));
     made.register(
@@ -137,10 +135,9 @@ public final class OperatorProcess {
             () -> new AgentRepair(evictions, settings.repairsAgents()), informers::workloadProblems, informers::credentials),
         override -> watch(override, settings));
     made.register(
-        new AgentSecretReconciler(new OrphanedSecrets(client, clock)), override -> watch(override, settings).withReconciliationMaxInterval(LOOK_AT_ORPHANS));
+        new AgentSecretReconciler(new OrphanedSecrets(client, clock), informers), override -> watch(override, settings).withReconciliationMaxInterval(LOOK_AT_ORPHANS));
     if (!settings.webhookService().isEmpty()) {
-      WebhookProcess process = new WebhookProcess(settings, client, vertx, clock, leads);
-      made.register(process.watch(), override -> watch(override, settings).withReconciliationMaxInterval(LOOK_SELDOM));
+      WebhookProcess process = new WebhookProcess(settings, client, vertx, clock, leads, workloads);
       process.start();
       webhook = Optional.of(process);
     }
@@ -162,7 +159,7 @@ public final class OperatorProcess {
   }
 
   private static <T extends HasMetadata> ControllerConfigurationOverrider<T> watch(ControllerConfigurationOverrider<T> override, Settings settings) {
-    override.withReconciliationMaxInterval(LOOK);
+    override.withReconciliationMaxInterval(LOOK).withInformerListLimit(Informers.PAGE);
     override.withRetry(
         new GenericRetry().setInitialInterval(RETRY_FIRST_MILLIS).setIntervalMultiplier(RETRY_GROWTH).setMaxInterval(RETRY_MAX_MILLIS).setMaxAttempts(-1));
     if (settings.namespaces().isEmpty()) {
@@ -179,6 +176,7 @@ public final class OperatorProcess {
     return new Operator(
         override -> {
           override.withKubernetesClient(client).withCloseClientOnStop(false).withExecutorService(acting).withMetrics(MicrometerMetrics.withoutPerResourceMetrics(metrics));
+          override.withCacheSyncTimeout(Duration.ofMinutes(10));
           if (!settings.leaseNamespace().isEmpty()) {
             boolean exits = false; // Leadership ends a process that has lost its lease; the elector would also cut off one that is stopped in order
             override.withLeaderElectionConfiguration(

@@ -10,6 +10,7 @@ import io.kvorum.operator.certificates.Leaf;
 import io.kvorum.operator.dns.ClusterDns;
 import io.kvorum.operator.runtime.kubernetes.EventPublisher;
 import io.kvorum.operator.runtime.kubernetes.KubernetesWebhook;
+import io.kvorum.operator.runtime.kubernetes.WorkloadCaches;
 import io.kvorum.operator.webhook.Admission;
 import io.kvorum.operator.webhook.DrainDeadlock;
 import io.kvorum.operator.webhook.ServingKeeper;
@@ -40,15 +41,15 @@ final class WebhookProcess implements AutoCloseable {
 
   private static final int DRAIN_CHECK_SECONDS = 10;
 
-  private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().daemon().name("webhook-certificates").factory());
+  private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(2, Thread.ofPlatform().daemon().name("webhook-timer").factory());
   private final WebhookServer server;
   private final ServingKeeper keeper;
-  private final InjectionWatch watch;
+  private final Runnable report;
   private final BooleanSupplier drainDeadlocked;
   private volatile boolean givesWay;
   private String told = "";
 
-  WebhookProcess(Settings settings, KubernetesClient client, Vertx vertx, Clock clock, BooleanSupplier leads) {
+  WebhookProcess(Settings settings, KubernetesClient client, Vertx vertx, Clock clock, BooleanSupplier leads, WorkloadCaches workloads) {
     String namespace = settings.leaseNamespace();
     String service = settings.webhookService();
     KubernetesWebhook objects =
@@ -58,7 +59,8 @@ final class WebhookProcess implements AutoCloseable {
     keeper =
         new ServingKeeper(
             objects, new ServingKeeper.Place(namespace, service + "-webhook", leaf), new Issuer(new SecureRandom()), clock, leads, server::show);
-    watch = new InjectionWatch(clock, objects, settings.defaults(), new EventPublisher(client, clock, settings.instance())::publishOnce);
+    InjectionWatch watch = new InjectionWatch(clock, objects, settings.defaults(), new EventPublisher(client, clock, settings.instance())::publishOnce);
+    report = () -> watch.report(leads.getAsBoolean() ? workloads.agentPods() : List.of(), pod -> client.resource(pod).get());
     DrainDeadlock deadlock = new DrainDeadlock(settings.instance(), node -> cordoned(client.nodes().withName(node).get()));
     drainDeadlocked = () -> deadlock.observe(replicas(client, namespace), clock.instant());
   }
@@ -90,13 +92,17 @@ final class WebhookProcess implements AutoCloseable {
     return List.of(service, full, full + ".svc", full + ".svc." + domain);
   }
 
-  /** Tells of pods that have no agent; the leader's. */
-  InjectionWatch watch() {
-    return watch;
+  private void reportPods() {
+    try {
+      report.run();
+    } catch (RuntimeException e) {
+      LOG.log(Level.WARNING, "cannot report the pods that have no agent, trying again: {0}", e.getMessage());
+    }
   }
 
   void start() {
     timer.scheduleWithFixedDelay(this::pass, 0, PASS_SECONDS, TimeUnit.SECONDS);
+    var _ = timer.scheduleWithFixedDelay(this::reportPods, PASS_SECONDS, PASS_SECONDS, TimeUnit.SECONDS);
     var _ = timer.scheduleWithFixedDelay(this::checkDrain, DRAIN_CHECK_SECONDS, DRAIN_CHECK_SECONDS, TimeUnit.SECONDS);
   }
 

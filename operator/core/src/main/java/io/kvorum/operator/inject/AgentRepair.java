@@ -83,14 +83,14 @@ public final class AgentRepair {
   /**
    * What a pass decides from.
    *
-   * @param pods all pods that ask any cluster for an agent
-   * @param members the pods of all members
+   * @param pods the pods that ask this cluster for an agent
+   * @param others the pods of all members and agents, which are read only before an eviction
    * @param withSecret the workloads that have a Secret for this cluster
    */
   public record Observed(
       KvorumCluster cluster,
       List<Pod> pods,
-      List<Pod> members,
+      Iterable<Pod> others,
       Set<Workload> withSecret,
       Instant now) {}
 
@@ -289,7 +289,8 @@ public final class AgentRepair {
               + Injection.CONTAINER);
     }
     String image = AgentState.container(next).orElseThrow().getImage();
-    List<Pod> all = Stream.concat(seen.pods().stream(), seen.members().stream()).toList();
+    List<Pod> all = new ArrayList<>(seen.pods());
+    seen.others().forEach(all::add);
     // An image that runs elsewhere fails only for the pull Secrets or the node of some pods.
     if (all.stream().anyMatch(pod -> AgentState.cannotPull(pod, image))
         && all.stream().noneMatch(pod -> AgentState.runs(pod, image))) {

@@ -284,12 +284,19 @@ class AgentRepairTest implements AgentRepair.Api {
     }
   }
 
+  private List<Pod> cached() {
+    return pods.stream().map(this::cached).toList();
+  }
+
+  Pod cached(Pod whole) {
+    return whole;
+  }
+
   private void run(Duration time) {
     for (Instant end = now.plus(time); now.isBefore(end); now = now.plusSeconds(1)) {
       Set<Workload> secrets =
           secretsExist ? pods.stream().map(Workload::of).collect(Collectors.toSet()) : Set.of();
-      problems =
-          repair.pass(new AgentRepair.Observed(cluster, List.copyOf(pods), members, secrets, now));
+      problems = repair.pass(new AgentRepair.Observed(cluster, cached(), members, secrets, now));
     }
   }
 
@@ -366,7 +373,7 @@ class AgentRepairTest implements AgentRepair.Api {
       return false;
     }
     evictions.add(now);
-    pods.remove(pod);
+    pods.removeIf(one -> one.getMetadata().getUid().equals(pod.getMetadata().getUid()));
     replace.accept(owner);
     return true;
   }

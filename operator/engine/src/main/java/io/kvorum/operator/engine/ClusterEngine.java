@@ -13,6 +13,7 @@ import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.observe.LongWork;
 import io.kvorum.operator.observe.Observation;
+import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import io.kvorum.operator.observe.Unsupported;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Plan;
@@ -39,6 +40,8 @@ import java.util.function.Function;
  *
  * <p>What must be known after a crash is written before anything is done: member statuses, the cluster's status with the procedure under way, operations,
  * events; the action comes last. A write that fails ends the pass. Everything is read anew by the next pass, so a pass that ended anywhere is finished by it.
+ *
+ * <p>After a pass that had nothing to do, the next one asks the members and plans from caches. If it finds anything different, it starts again with fresh reads.
  */
 public final class ClusterEngine {
   private final ClusterRuntime runtime;
@@ -56,6 +59,11 @@ public final class ClusterEngine {
 
   /** Refusals whose Event was sent, as long as they stay. */
   private final Set<String> told = new HashSet<>();
+
+  /** What the last pass found, if it had nothing to do. */
+  private Optional<Findings> idle = Optional.empty();
+
+  private record Findings(Outcome outcome, Map<String, KvorumMemberStatus> members, List<Set<String>> certificates, Optional<Boolean> auth) {}
 
   /** Told of each side effect just after it; a test ends the process there. */
   public interface Progress {
@@ -97,6 +105,30 @@ public final class ClusterEngine {
 
   /** One pass; takes a few seconds at most, beside what the runtime itself takes. */
   public Outcome pass() {
+    Optional<Findings> last = idle;
+    idle = Optional.empty();
+    if (last.isPresent() && runtime.unchangedSurroundings().map(this::observe).flatMap(seen -> findings(seen, planner.apply(seen))).equals(last)) {
+      idle = last;
+      return last.get().outcome();
+    }
+    return freshPass();
+  }
+
+  /** Returns nothing unless the cluster is at rest. It changes nothing. */
+  private Optional<Findings> findings(Observation seen, Plan plan) {
+    List<MemberAnswer> answers = seen.store().answers();
+    boolean planned = plan.action().isPresent() || plan.currentAction().isPresent() || !plan.events().isEmpty() || !plan.requeueAfter().equals(Draft.IDLE);
+    boolean pending = seen.trial().isPresent() || seen.cluster().isMarkedForDeletion() || !seen.facts().certificates().progress().waitingFor().isEmpty();
+    if (planned || pending || answers.size() != seen.pods().size() || !runtime.refusals().isEmpty() || runtime.unprovenRootPassword().isPresent()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Findings(
+            new Outcome(plan, "", reporter.apply(seen, plan)), StatusWriter.members(seen, plan),
+            answers.stream().map(MemberAnswer::certificateFingerprints).toList(), seen.store().authEnabled()));
+  }
+
+  private Outcome freshPass() {
     Observation around = runtime.surroundings();
     Optional<String> unsupported = Unsupported.freezing(around);
     if (unsupported.isPresent()) {
@@ -113,6 +145,7 @@ public final class ClusterEngine {
       if (plan.currentAction().isEmpty()) {
         expectedWait.end();
       }
+      idle = findings(seen, plan);
       return new Outcome(plan, "", written.getStatus());
     }
     String failure = "";

@@ -25,6 +25,11 @@ public interface ClusterRuntime {
   /** All of an observation but the store's own answers, read now. */
   Observation surroundings();
 
+  /** The same from caches, if they show no change since {@link #surroundings}. They may be stale, so nothing may be written or done on this basis. */
+  default Optional<Observation> unchangedSurroundings() {
+    return Optional.empty();
+  }
+
   /** The store's answers with what only the runtime can tell put in: a member's own configuration hash that is as it should be becomes the template's. */
   StoreState recognise(StoreState answers);
 

@@ -1,6 +1,5 @@
 package io.kvorum.operator.runtime.kubernetes;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.HasMetadata;
@@ -9,6 +8,7 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.desired.ServerOptions;
 import io.kvorum.operator.desired.SpecMetadata;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.runtime.RefusedException;
@@ -23,11 +23,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
+import java.util.function.Function;
 
 /**
  * Server-side apply of what is wanted, to objects that are not there or are ours. Something that was applied is applied again when what is wanted has changed.
- * Otherwise it is read once a minute, or at once if an informer misses it, and applied again only if somebody has changed or deleted it. One instance for each
+ * Otherwise it is read when an informer has another version, or without an informer once a minute, and applied again only if somebody has changed or deleted it. One instance for each
  * cluster; not safe for several threads.
  */
 final class Applier {
@@ -36,27 +36,28 @@ final class Applier {
   private final KubernetesClient client;
   private final RefusalTracker refusals;
   private final Clock clock;
-  private final Predicate<HasMetadata> missing;
+  private final Function<HasMetadata, Optional<String>> versions;
   private final Consumer<String> recreated;
   private final Map<String, Applied> applied = new HashMap<>();
 
   /**
+   * @param text the hash of what was wanted
    * @param metadata of the object that it was applied to
-   * @param content what the API server made of it
+   * @param content the hash of what the API server made of it
    * @param checked when the object last had that content
    */
-  private record Applied(String text, Instant at, ObjectMeta metadata, JsonNode content, Instant checked) {}
+  private record Applied(String text, Instant at, ObjectMeta metadata, String content, Instant checked, String version) {}
 
   Applier(KubernetesClient client, RefusalTracker refusals, Clock clock) {
-    this(client, refusals, clock, _ -> false, _ -> {});
+    this(client, refusals, clock, _ -> Optional.empty(), _ -> {});
   }
 
   /**
-   * @param missing whether an informer watches the object's kind and does not have the object
+   * @param versions see {@link Caches#version}
    * @param recreated gets the kind and name of each object that was deleted and has been created again
    */
-  Applier(KubernetesClient client, RefusalTracker refusals, Clock clock, Predicate<HasMetadata> missing, Consumer<String> recreated) {
-    this.missing = missing;
+  Applier(KubernetesClient client, RefusalTracker refusals, Clock clock, Function<HasMetadata, Optional<String>> versions, Consumer<String> recreated) {
+    this.versions = versions;
     this.recreated = recreated;
     this.client = client;
     this.refusals = refusals;
@@ -69,22 +70,22 @@ final class Applier {
    * @throws RefusedException when the name is somebody else's or the API server does not take it; noted already
    */
   void apply(HasMetadata wanted) {
-    String text = Serialization.asJson(wanted);
+    String text = hash(wanted);
     Applied before = applied.get(RefusalTracker.name(wanted));
     Instant now = clock.instant();
     if (before != null && before.text.equals(text)) {
-      if (now.isBefore(before.checked.plus(REPAIR)) && !missing.test(wanted)) {
+      if (versions.apply(wanted).map(version -> version.equals(before.version)).orElse(now.isBefore(before.checked.plus(REPAIR)))) {
         return;
       }
       HasMetadata found = found(wanted);
       if (found != null && content(found).equals(before.content)) {
-        applied.put(RefusalTracker.name(wanted), new Applied(text, before.at, before.metadata, before.content, now));
+        applied.put(RefusalTracker.name(wanted), new Applied(text, before.at, before.metadata, before.content, now, found.getMetadata().getResourceVersion()));
         return;
       }
     }
     if (before != null) {
       // If this write fails, a revert must be written too: that clears the refusal, or undoes a write whose response was lost.
-      applied.put(RefusalTracker.name(wanted), new Applied("", before.at, before.metadata, before.content, before.checked));
+      applied.put(RefusalTracker.name(wanted), new Applied("", before.at, before.metadata, before.content, before.checked, before.version));
     }
     HasMetadata written;
     try {
@@ -96,18 +97,23 @@ final class Applier {
       // The object that we know is gone, and another one may have its name.
       written = write(wanted, Optional.empty());
     }
-    applied.put(RefusalTracker.name(wanted), new Applied(text, now, written.getMetadata().edit().withManagedFields().build(), content(written), now));
+    ObjectMeta about = written.getMetadata().edit().withManagedFields().build();
+    applied.put(RefusalTracker.name(wanted), new Applied(text, now, about, content(written), now, about.getResourceVersion()));
     if (before != null && !Objects.equals(before.metadata.getUid(), written.getMetadata().getUid())) {
       recreated.accept(RefusalTracker.name(wanted));
     }
   }
 
   /** The object without what Kubernetes changes by itself. */
-  private JsonNode content(HasMetadata object) {
+  private String content(HasMetadata object) {
     ObjectNode content = client.getKubernetesSerialization().convertValue(object, ObjectNode.class);
     content.remove("status");
     content.withObjectProperty("metadata").remove(List.of("resourceVersion", "managedFields"));
-    return content;
+    return hash(content);
+  }
+
+  private static String hash(Object value) {
+    return ServerOptions.sha256(Serialization.asJson(value));
   }
 
   /** As {@link #apply}, also when it was applied a moment ago: somebody may have deleted it since. */
@@ -174,7 +180,7 @@ final class Applier {
   /** Whether this very text was applied, and this long ago. */
   boolean isOlder(HasMetadata wanted, Duration age) {
     Applied before = applied.get(RefusalTracker.name(wanted));
-    return before != null && before.text.equals(Serialization.asJson(wanted)) && clock.instant().isAfter(before.at.plus(age));
+    return before != null && before.text.equals(hash(wanted)) && clock.instant().isAfter(before.at.plus(age));
   }
 
   /** It is gone, or belongs to somebody else now. */

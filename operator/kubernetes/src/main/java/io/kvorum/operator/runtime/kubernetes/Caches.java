@@ -2,15 +2,20 @@ package io.kvorum.operator.runtime.kubernetes;
 
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.Secret;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.observe.CredentialsReport;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * What informers have seen, possibly a moment ago. Whatever is decided from it is safe when it is old: pods are deleted by their uid, made under a name that only
@@ -26,12 +31,25 @@ public interface Caches {
   /** Claims that carry the cluster's label. */
   List<PersistentVolumeClaim> claims(String namespace, String cluster);
 
+  /** Of their status, they have only the type and status of each condition. */
   List<Node> nodes();
 
-  /** Whether an informer watches this kind and has no object of this name. */
-  default boolean misses(HasMetadata object) {
-    return false;
+  /** The resourceVersion of the object of this name, or "" if there is none. It is empty if no informer watches the kind. */
+  Optional<String> version(HasMetadata object);
+
+  /** The versions of the cluster and of all that has its label. It is empty unless informers watch all those kinds. */
+  Optional<Map<String, String>> versions(String namespace, String cluster);
+
+  /** Maps each UID to its resourceVersion. */
+  static Map<String, String> versions(Collection<? extends HasMetadata> objects) {
+    return objects.stream().map(HasMetadata::getMetadata).collect(Collectors.toMap(ObjectMeta::getUid, ObjectMeta::getResourceVersion));
   }
+
+  /** Secrets that carry the cluster's label, if an informer has them. Nothing may be written on their basis. */
+  Optional<List<Secret>> secrets(String namespace, String cluster);
+
+  /** Whether the PV is being deleted, if an informer has it. */
+  Optional<Boolean> isVolumeDeleting(String name);
 
   /** All operations about the cluster. */
   List<KvorumOperation> operations(String namespace, String cluster);

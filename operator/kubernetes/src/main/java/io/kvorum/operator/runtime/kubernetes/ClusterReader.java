@@ -54,7 +54,7 @@ final class ClusterReader {
     this.target = target;
     this.localVolumes = localVolumes;
     this.growth = growth;
-    this.deletions = new VolumeDeletions(client, clock);
+    this.deletions = new VolumeDeletions(client, caches, clock);
   }
 
   /** Returns the members' pods. Labels are not enough, because a copy of a pod has them too. */
@@ -141,7 +141,7 @@ final class ClusterReader {
             claims.stream()
                 .filter(claim -> unplaced.contains(claim.getMetadata().getName()))
                 .toList(),
-            caches.nodes());
+            unplaced.isEmpty() ? List.of() : caches.nodes());
     return claims.stream()
         .filter(claim -> !ClaimCopies.isCopy(claim))
         .map(
@@ -160,7 +160,7 @@ final class ClusterReader {
   /** Reads the member's PVC and its PV from the API server. */
   Optional<ClaimState> currentClaim(KvorumCluster cluster, KvorumMember member) {
     Optional<PersistentVolumeClaim> claim = claimNamed(member.getSpec().volumeClaimName());
-    claim.ifPresent(deletions::forget);
+    claim.ifPresent(deletions::refresh);
     return claim.map(found -> state(cluster, Surroundings.labelled(found, member), List.of()));
   }
 

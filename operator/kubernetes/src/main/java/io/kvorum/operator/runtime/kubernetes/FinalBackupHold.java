@@ -116,10 +116,11 @@ final class FinalBackupHold {
   }
 
   private void hold(KvorumCluster cluster, List<KvorumMember> members) {
-    String namespace = cluster.getMetadata().getNamespace();
-    String name = cluster.getMetadata().getName();
-    writes.create(holder(cluster));
-    Secret holder = client.secrets().inNamespace(namespace).withName(Names.finalBackup(name)).get();
+    Secret found = client.resource(holder(cluster)).get();
+    if (found == null || Ownership.of(found, holder(cluster)) != Ownership.Owner.OURS) {
+      writes.create(holder(cluster));
+    }
+    Secret holder = found == null ? client.resource(holder(cluster)).get() : found;
     if (holder == null) {
       return;
     }

@@ -81,8 +81,7 @@ final class InheritedUserKeeper {
 
   private Optional<String> agentProblem(String username) {
     boolean served =
-        workloads.agentSecrets().stream()
-            .filter(secret -> AgentSecret.cluster(secret).equals(Optional.of(ref)))
+        workloads.agentSecrets(ref).stream()
             .flatMap(secret -> AgentSecret.workload(secret).stream())
             .anyMatch(one -> Workload.ofUser(username).filter(one::sameOwner).isPresent());
     return served ? Optional.empty() : Optional.of("its workload does not use this cluster");

@@ -1,6 +1,7 @@
 package io.kvorum.operator.runtime.kubernetes;
 
 import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -43,6 +44,7 @@ import io.kvorum.operator.store.StoreAccess;
 import io.kvorum.operator.store.StoreAdmin;
 import java.security.SecureRandom;
 import java.time.Clock;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.Comparator;
@@ -55,9 +57,15 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The members of one cluster as pods. The cluster and its members are read fresh in each pass, the rest from informers. Not safe for several threads. */
+/** The members of one cluster as pods. The cluster, its members and its Secrets are read fresh before any write, the rest from informers. Not safe for several threads. */
 public final class KubernetesRuntime implements ClusterRuntime {
   private static final int PASSWORD_BYTES = 24;
+
+  /** An idle cluster is read again after this time, for what no informer shows: a watch that hangs, or a certificate that is due. */
+  private static final Duration READ_AGAIN = Duration.ofMinutes(2);
+
+  /** Among more nodes, an idle cluster looks for better ones only when it is read again. */
+  private static final int FEW_NODES = 500;
 
   private final Installation installation;
   private final Target target;
@@ -65,6 +73,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
   private final RefusalTracker refusals;
   private final Writes writes;
   private final BaseObjects base;
+  private final KubernetesSecrets secrets;
   private final CertificateKeeper certificates;
   private final Inspections inspections;
   private final AutoscalerAnnotations autoscaler;
@@ -87,6 +96,8 @@ public final class KubernetesRuntime implements ClusterRuntime {
   private Set<String> outdatedPods = Set.of();
   private List<PersistentVolumeClaim> seenClaims = List.of();
   private Optional<Boolean> seenAuth = Optional.empty();
+  private Observation lastRead;
+  private Optional<Map<String, String>> readVersions = Optional.empty();
 
   /** Which cluster. */
   public record Target(String namespace, String name) {}
@@ -137,10 +148,11 @@ public final class KubernetesRuntime implements ClusterRuntime {
     this.target = target;
     this.client = installation.client();
     this.refusals = new RefusalTracker(installation.clock());
-    Applier applier = new Applier(client, refusals, installation.clock(), installation.caches()::misses, this::recreated);
+    Applier applier = new Applier(client, refusals, installation.clock(), installation.caches()::version, this::recreated);
     this.writes = new Writes(client, refusals);
     this.base = new BaseObjects(client, refusals, applier, writes, installation.clock(), installation.namespace());
-    this.certificates = new CertificateKeeper(new KubernetesSecrets(client, applier), new Issuer(installation.random()), installation.defaults(), installation.clock());
+    this.secrets = new KubernetesSecrets(client, applier);
+    this.certificates = new CertificateKeeper(secrets, new Issuer(installation.random()), installation.defaults(), installation.clock());
     this.inspections = new Inspections(client, writes, installation.clock());
     this.autoscaler = new AutoscalerAnnotations(writes);
     this.copies = new ClaimCopies(client, writes, installation.clock());
@@ -158,6 +170,8 @@ public final class KubernetesRuntime implements ClusterRuntime {
 
   @Override
   public Observation surroundings() {
+    // These come first, so that a change during the reads shows as a difference later.
+    readVersions = installation.caches().versions(target.namespace(), target.name());
     cluster = client.resources(KvorumCluster.class).inNamespace(target.namespace()).withName(target.name()).get();
     if (cluster == null) {
       throw new GoneException(target);
@@ -170,6 +184,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
             .filter(member -> Ownership.ofMember(member, cluster) == Ownership.Owner.OURS)
             .sorted(Comparator.comparing(member -> member.getSpec().ordinal()))
             .toList();
+    secrets.useCached(Optional.empty());
     List<Pod> pods = pods();
     certificates.read(cluster, MemberPod.directMounts(pods));
     access = certificates.access(cluster);
@@ -180,11 +195,41 @@ public final class KubernetesRuntime implements ClusterRuntime {
     seenClaims = reader.claims(cluster, members);
     String template = TemplateHash.of(cluster, rollouts.defaults());
     outdatedPods = podStates.stream().filter(pod -> !pod.templateHash().equals(template)).map(PodState::member).collect(Collectors.toSet());
-    List<NodeState> nodes = Surroundings.nodes(installation.caches().nodes(), podStates, cluster.getSpec().podTemplate().tolerations());
-    return new Observation(
+    List<NodeState> nodes = Surroundings.nodes(reader.nodes(), podStates, cluster.getSpec().podTemplate().tolerations());
+    lastRead = new Observation(
         installation.clock().instant(), cluster, members, podStates, reader.claimStates(cluster, members, seenClaims, podStates, nodes), nodes, reader.operations(),
         reports(), reader.backups(installation.restoreSources()), StoreState.UNKNOWN, facts(pods, seenClaims), AdoptionAnnotations.inventory(cluster, members, seenClaims, adopter.isOrphaned(cluster, members)))
         .withPlacement(placement(pods));
+    return lastRead;
+  }
+
+  @Override
+  public Optional<Observation> unchangedSurroundings() {
+    Instant now = installation.clock().instant();
+    Caches caches = installation.caches();
+    boolean recent = readVersions.isPresent() && now.isBefore(lastRead.at().plus(READ_AGAIN));
+    if (!recent || !readVersions.equals(caches.versions(target.namespace(), target.name())) || !stillHold(lastRead.facts())) {
+      return Optional.empty();
+    }
+    Map<String, String> readSecrets = secrets.lastReadVersions();
+    secrets.useCached(caches.secrets(target.namespace(), target.name()));
+    certificates.read(cluster, MemberPod.directMounts(pods()));
+    List<Node> all = reader.nodes();
+    List<NodeState> nodes = Surroundings.nodes(all, lastRead.pods(), cluster.getSpec().podTemplate().tolerations());
+    Observation seen = new Observation(
+        now, cluster, members, lastRead.pods(), reader.claimStates(cluster, members, seenClaims, lastRead.pods(), nodes), nodes, reader.operations(),
+        lastRead.data(), reader.backups(installation.restoreSources()), StoreState.UNKNOWN, lastRead.facts(), lastRead.inventory())
+        .withPlacement(all.size() <= FEW_NODES ? placement(pods()) : lastRead.placement());
+    // The plan does not show what applyBase would make of these.
+    boolean same = secrets.lastReadVersions().equals(readSecrets) && seen.claims().equals(lastRead.claims()) && seen.placement().reachable().equals(lastRead.placement().reachable());
+    return Optional.of(seen).filter(_ -> same && seen.operations().isEmpty());
+  }
+
+  /** Facts that wait for time, for other clusters or for objects without an informer never count as unchanged. */
+  private boolean stillHold(Observation.Facts facts) {
+    return facts.holdsLease() && facts.configPublished() && outdatedPods.isEmpty() && facts.turn().isEmpty() && !facts.storageClassMissing()
+        && facts.workloadProblems().equals(installation.caches().workloadProblems(target.namespace(), target.name()))
+        && facts.credentials().equals(installation.caches().credentials(target.namespace(), target.name()));
   }
 
   private Placement placement(List<Pod> pods) {

@@ -37,17 +37,28 @@ final class KubernetesSecrets implements SecretStore {
 
   private final KubernetesClient client;
   private final Applier applier;
+  private Optional<List<Secret>> cached = Optional.empty();
+  private List<Secret> lastRead = List.of();
 
   KubernetesSecrets(KubernetesClient client, Applier applier) {
     this.client = client;
     this.applier = applier;
   }
 
+  /** Makes reads use these labelled Secrets instead of listing them, or list them again. */
+  void useCached(Optional<List<Secret>> labelled) {
+    cached = labelled;
+  }
+
+  Map<String, String> lastReadVersions() {
+    return Caches.versions(lastRead);
+  }
+
   @Override
   public Map<String, Secret> read(KvorumCluster cluster, Set<String> named) {
     String namespace = cluster.getMetadata().getNamespace();
     Map<String, Secret> found = new HashMap<>();
-    client.secrets().inNamespace(namespace).withLabel(Names.CLUSTER, cluster.getMetadata().getName()).list().getItems().stream()
+    cached.orElseGet(() -> client.secrets().inNamespace(namespace).withLabel(Names.CLUSTER, cluster.getMetadata().getName()).list().getItems()).stream()
         .filter(secret -> !ofFormer(cluster, secret))
         .forEach(secret -> found.put(secret.getMetadata().getName(), secret));
     for (String name : named) {
@@ -62,6 +73,7 @@ final class KubernetesSecrets implements SecretStore {
         found.put(name, secret);
       }
     }
+    lastRead = List.copyOf(found.values());
     return found;
   }
 

@@ -7,9 +7,13 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.VolumeNodeAffinity;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.PodTemplate;
 import io.kvorum.operator.desired.Defaults;
+import io.kvorum.operator.desired.Spread;
 import io.kvorum.operator.observe.Placement;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +26,9 @@ import java.util.stream.Collectors;
 final class NodePlacement {
   /** Marks the pods whose placement the operator may correct, which are those since 0.5.0. */
   static final String MOVABLE = Api.GROUP + "/movable";
+
+  /** A move names at most so many nodes, so more that are equally good would change nothing. */
+  private static final int ALIKE_MAX = 32;
 
   private final Function<String, Optional<PersistentVolume>> readVolume;
 
@@ -43,32 +50,65 @@ final class NodePlacement {
   Placement observe(
       KvorumCluster cluster,
       Defaults defaults,
-      List<Node> nodes,
+      List<Node> all,
       List<Pod> pods,
       Map<String, PersistentVolumeClaim> claimsByMember,
       Optional<String> podRejection,
       Instant now) {
-    Map<String, Instant> before = usableSince;
-    usableSince =
-        nodes.stream()
-            .filter(node -> NodeFilter.accepts(node, cluster.getSpec().podTemplate(), defaults))
-            .map(node -> node.getMetadata().getName())
-            .collect(Collectors.toMap(name -> name, name -> before.getOrDefault(name, now)));
     Map<String, String> bound = new HashMap<>();
     claimsByMember.forEach((member, claim) -> bound.put(member, claim.getSpec().getVolumeName()));
     bound.values().removeIf(volume -> Api.orEmpty(volume).isEmpty());
     volumes.keySet().retainAll(bound.values());
+    bound.values().forEach(name -> volumes.computeIfAbsent(name, readVolume));
+    List<Node> nodes = candidates(cluster.getSpec().podTemplate(), defaults, all, pods, now);
     Map<String, Set<String>> reachable = new HashMap<>();
     bound.forEach(
         (member, name) ->
-            volumes
-                .computeIfAbsent(name, readVolume)
-                .ifPresent(volume -> reachable.put(member, reachable(volume, nodes))));
+            volumes.get(name).ifPresent(volume -> reachable.put(member, reachable(volume, nodes))));
     return new Placement(
         nodes.stream().map(this::describe).toList(),
         reachable,
         pods.stream().allMatch(pod -> Surroundings.annotation(pod, MOVABLE).isEmpty()),
         podRejection);
+  }
+
+  /** Returns the pods' nodes, and of other nodes that are alike those that were usable first. */
+  private List<Node> candidates(
+      PodTemplate template, Defaults defaults, List<Node> all, List<Pod> pods, Instant now) {
+    Map<String, Instant> before = usableSince;
+    usableSince = new HashMap<>();
+    Function<Node, Instant> since = node -> before.getOrDefault(node.getMetadata().getName(), now);
+    List<String> occupied = pods.stream().map(pod -> pod.getSpec().getNodeName()).toList();
+    List<String> keys = Spread.topologyKeys(template);
+    Map<List<Object>, Integer> counts = new HashMap<>();
+    List<Node> found = new ArrayList<>();
+    for (Node node : all.stream().sorted(Comparator.comparing(since)).toList()) {
+      boolean own = occupied.contains(node.getMetadata().getName());
+      List<Object> traits = traits(node, keys);
+      if ((own || counts.getOrDefault(traits, 0) < ALIKE_MAX)
+          && NodeFilter.accepts(node, template, defaults)) {
+        counts.merge(traits, own ? 0 : 1, Integer::sum);
+        usableSince.put(node.getMetadata().getName(), since.apply(node));
+        found.add(node);
+      } else if (own) {
+        found.add(node);
+      }
+    }
+    return found;
+  }
+
+  /** Nodes are alike if they are in the same domains and can mount the same volumes. */
+  private List<Object> traits(Node node, List<String> keys) {
+    List<Object> traits = new ArrayList<>();
+    Map<String, String> labels = node.getMetadata().getLabels();
+    keys.forEach(key -> traits.add(key.equals(Spread.HOST) ? "" : labels.get(key)));
+    volumes.values().forEach(volume -> traits.add(volume.map(one -> canMount(node, one))));
+    return traits;
+  }
+
+  private static boolean canMount(Node node, PersistentVolume volume) {
+    VolumeNodeAffinity affinity = volume.getSpec().getNodeAffinity();
+    return affinity == null || NodeFilter.matches(node, affinity.getRequired());
   }
 
   private Placement.Node describe(Node node) {
@@ -78,12 +118,9 @@ final class NodePlacement {
   }
 
   private static Set<String> reachable(PersistentVolume volume, List<Node> nodes) {
-    if (!LocalVolumes.canMove(volume)) {
-      return Set.of();
-    }
-    VolumeNodeAffinity affinity = volume.getSpec().getNodeAffinity();
+    boolean movable = LocalVolumes.canMove(volume);
     return nodes.stream()
-        .filter(node -> affinity == null || NodeFilter.matches(node, affinity.getRequired()))
+        .filter(node -> movable && canMount(node, volume))
         .map(node -> node.getMetadata().getName())
         .collect(Collectors.toSet());
   }

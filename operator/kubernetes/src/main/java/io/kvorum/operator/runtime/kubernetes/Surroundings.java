@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** From Kubernetes' objects to what the planner knows. Pure. */
@@ -267,21 +268,15 @@ final class Surroundings {
   }
 
   /**
-   * All nodes, and those that pods name and that are gone.
+   * The nodes of the pods, also those that are gone.
    *
    * @param tolerations of the members' pods
    */
   static List<NodeState> nodes(List<Node> nodes, List<PodState> pods, List<Toleration> tolerations) {
     List<NodeState> states = new ArrayList<>();
-    Set<String> known = new HashSet<>();
-    for (Node node : nodes) {
-      known.add(node.getMetadata().getName());
-      states.add(node(node, tolerations));
-    }
-    pods.stream()
-        .map(PodState::node)
-        .filter(name -> !name.isEmpty() && known.add(name))
-        .forEach(name -> states.add(new NodeState(name, "", false, false, false, false)));
+    Set<String> missing = pods.stream().map(PodState::node).filter(name -> !name.isEmpty()).collect(Collectors.toCollection(HashSet::new));
+    nodes.stream().filter(node -> missing.remove(node.getMetadata().getName())).forEach(node -> states.add(node(node, tolerations)));
+    missing.forEach(name -> states.add(new NodeState(name, "", false, false, false, false)));
     return states;
   }
 

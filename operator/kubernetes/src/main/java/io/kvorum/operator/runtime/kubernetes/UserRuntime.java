@@ -81,6 +81,18 @@ final class UserRuntime {
     return new Pass(cluster, endpoints).run();
   }
 
+  /** Whether the cluster has no KvorumUser, and its store has nothing left of a deleted one. */
+  boolean isIdle(ClusterFacts cluster, List<Endpoint> endpoints) {
+    if (caches.users().stream().anyMatch(new Pass(cluster, endpoints)::isLive)) {
+      return false;
+    }
+    return cluster.store().isEmpty()
+        || (DeletedUsers.owners(cluster.store().get()).isEmpty()
+            && UserQuotas.plan(List.of(), cluster, store.quotas().quotas(endpoints))
+                .changes()
+                .isEmpty());
+  }
+
   private final class Pass {
     private final KvorumCluster object;
     private final List<Endpoint> endpoints;

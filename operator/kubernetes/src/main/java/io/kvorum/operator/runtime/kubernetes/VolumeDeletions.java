@@ -1,11 +1,9 @@
 package io.kvorum.operator.runtime.kubernetes;
 
-import io.fabric8.kubernetes.api.model.PersistentVolume;
+import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.operator.crd.Api;
-import java.net.HttpURLConnection;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -13,7 +11,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 
-/** Finds deleted PVs, and deleted PVCs of users. It polls, because the operator watches neither. */
+/** Finds deleted PVs, and deleted PVCs of users. It polls those that no informer has. */
 final class VolumeDeletions {
   private static final Duration POLL = Duration.ofSeconds(30);
 
@@ -21,11 +19,13 @@ final class VolumeDeletions {
 
   private final KubernetesClient client;
   private final Clock clock;
+  private final Caches caches;
 
   /** By the name of the PV or PVC. An entry is dropped when it is older than {@link #POLL}. */
   private final Map<String, Reading> readings = new HashMap<>();
 
-  VolumeDeletions(KubernetesClient client, Clock clock) {
+  VolumeDeletions(KubernetesClient client, Caches caches, Clock clock) {
+    this.caches = caches;
     this.client = client;
     this.clock = clock;
   }
@@ -33,7 +33,12 @@ final class VolumeDeletions {
   /** Whether the PV of this PVC was being deleted when it was last read. */
   boolean isDeleting(PersistentVolumeClaim claim) {
     String name = volumeOf(claim);
-    return !name.isEmpty() && poll(name, () -> read(name));
+    // A PV that was just read may be newer than the cached one, and a deletion is never undone.
+    return !name.isEmpty()
+        && caches
+            .isVolumeDeleting(name)
+            .map(cached -> cached || poll(name, () -> false))
+            .orElseGet(() -> poll(name, () -> read(name)));
   }
 
   /** Whether this PVC was gone or being deleted when it was last read. */
@@ -52,9 +57,10 @@ final class VolumeDeletions {
     return readings.computeIfAbsent(key, _ -> new Reading(now, read.getAsBoolean())).deleting();
   }
 
-  /** Makes the next question about this PVC read its PV again. */
-  void forget(PersistentVolumeClaim claim) {
-    readings.remove(volumeOf(claim));
+  /** Reads the PV of this PVC from the API server. */
+  void refresh(PersistentVolumeClaim claim) {
+    String name = volumeOf(claim);
+    readings.put(name, new Reading(clock.instant(), !name.isEmpty() && read(name)));
   }
 
   private static String volumeOf(PersistentVolumeClaim claim) {
@@ -62,14 +68,6 @@ final class VolumeDeletions {
   }
 
   private boolean read(String name) {
-    try {
-      PersistentVolume volume = client.persistentVolumes().withName(name).get();
-      return volume != null && volume.isMarkedForDeletion();
-    } catch (KubernetesClientException e) {
-      if (e.getCode() != HttpURLConnection.HTTP_FORBIDDEN) {
-        throw e;
-      }
-      return false;
-    }
+    return LocalVolumes.read(client, name).filter(HasMetadata::isMarkedForDeletion).isPresent();
   }
 }

@@ -2,13 +2,20 @@ package io.kvorum.operator.runtime.kubernetes;
 
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Secret;
+import io.kvorum.operator.workload.Declaration.ClusterRef;
+import io.kvorum.operator.workload.Workload;
 import java.util.List;
+import java.util.Optional;
 
 /** What informers have seen of workloads, possibly a moment ago: Secrets are made under names that only one can have, and changed in the version that was read. */
 public interface WorkloadCaches {
-  /** All pods that ask for an agent, of any cluster. */
+  /** All pods that ask for an agent, of any cluster. They lack most fields: see ReducedObjects. */
   List<Pod> agentPods();
 
-  /** All Secrets of agents, of any cluster. */
-  List<Secret> agentSecrets();
+  List<Pod> agentPods(ClusterRef cluster);
+
+  List<Secret> agentSecrets(ClusterRef cluster);
+
+  /** The workload's Secret, whichever cluster it is for. */
+  Optional<Secret> agentSecret(Workload workload);
 }

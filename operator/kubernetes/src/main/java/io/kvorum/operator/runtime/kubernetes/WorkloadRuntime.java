@@ -71,6 +71,7 @@ public final class WorkloadRuntime implements AutoCloseable {
   private final Set<String> watched;
   private final ClusterRef ref;
   private final KubernetesClient client;
+  private final KubernetesSecrets secretStore;
   private final CertificateKeeper certificates;
   private final WorkloadOwners owners;
   private final EventPublisher events;
@@ -113,10 +114,8 @@ public final class WorkloadRuntime implements AutoCloseable {
     this.watched = Set.copyOf(watched);
     this.ref = ref;
     this.client = installation.client();
-    this.certificates =
-        new CertificateKeeper(
-            new KubernetesSecrets(client, new Applier(client, new RefusalTracker(installation.clock()), installation.clock())), new Issuer(installation.random()), installation.defaults(),
-            installation.clock());
+    this.secretStore = new KubernetesSecrets(client, new Applier(client, new RefusalTracker(installation.clock()), installation.clock()));
+    this.certificates = new CertificateKeeper(secretStore, new Issuer(installation.random()), installation.defaults(), installation.clock());
     this.owners = new WorkloadOwners(client);
     this.events = new EventPublisher(client, installation.clock(), installation.instance());
     this.store = new GrpcStoreAdmin(() -> access, installation.clock());
@@ -125,9 +124,14 @@ public final class WorkloadRuntime implements AutoCloseable {
     this.inheritedUsers = new InheritedUserKeeper(installation, caches, userCaches, users, ref);
   }
 
-  /** Observes, decides and acts once. */
+  /** Observes, decides and acts once. The cluster's cached Secrets serve only to find that there is nothing to do. */
   public Outcome pass(KvorumCluster seen) {
     cluster = seen;
+    return pass(installation.caches().secrets(ref.namespace(), ref.name()).filter(_ -> !InheritedUsers.applies(cluster)));
+  }
+
+  private Outcome pass(Optional<List<Secret>> cached) {
+    secretStore.useCached(cached);
     certificates.read(cluster);
     access = certificates.access(cluster);
     endpoints = endpoints();
@@ -135,7 +139,15 @@ public final class WorkloadRuntime implements AutoCloseable {
     List<String> failures = new ArrayList<>();
     credentials = cluster.readOnlyStandby() ? Optional.of(CredentialsReport.NOT_READ) : Optional.empty();
     ClusterFacts facts = facts(failures);
-    Outcome agents = agents(facts, failures);
+    WorkloadObservation observed = observe(facts.frozen() ? usersWhilePaused() : facts.store().map(read -> read.without(facts.inherited())));
+    Map<Workload, WorkloadObservation.Owner> found = new HashMap<>();
+    planner.undecided(observed).forEach(workload -> found.put(workload, owners.of(workload)));
+    WorkloadPlan plan = planner.plan(observed.withOwners(found));
+    if (cached.isPresent()) {
+      boolean idle = plan.actions().isEmpty() && kvorumUsers.map(runtime -> runtime.isIdle(facts, endpoints)).orElse(true);
+      return idle ? agents(facts, observed, plan, failures) : pass(Optional.empty());
+    }
+    Outcome agents = agents(facts, observed, plan, failures);
     // A user that is made before the operator has switched authentication on could have been tampered with.
     boolean early = cluster.getSpec().wantsAuth() && facts.store().filter(read -> !read.enabled()).isPresent();
     return kvorumUsers
@@ -146,13 +158,14 @@ public final class WorkloadRuntime implements AutoCloseable {
 
   /** Returns what the repair of agents needs to know about the cluster of the last pass. */
   public AgentRepair.Observed observeAgents() {
-    Map<Workload, Secret> secrets = cachedSecrets();
+    List<Pod> pods = caches.agentPods(ref);
     Set<Workload> withSecret =
-        caches.agentPods().stream()
-            .filter(pod -> seen(pod, secrets).filter(this::asksUs).map(one -> secrets.get(one.workload())).flatMap(AgentSecret::cluster).equals(Optional.of(ref)))
+        pods.stream()
+            .filter(pod -> seen(pod).map(PodSeen::workload).flatMap(caches::agentSecret).flatMap(AgentSecret::cluster).equals(Optional.of(ref)))
             .map(Workload::of)
             .collect(Collectors.toSet());
-    return new AgentRepair.Observed(cluster, caches.agentPods(), installation.caches().pods(), withSecret, installation.clock().instant());
+    Iterable<Pod> others = () -> Stream.concat(caches.agentPods().stream(), installation.caches().pods().stream()).iterator();
+    return new AgentRepair.Observed(cluster, pods, others, withSecret, installation.clock().instant());
   }
 
   /** What the condition CredentialsKept should say; empty while that is not known. */
@@ -160,16 +173,12 @@ public final class WorkloadRuntime implements AutoCloseable {
     return credentials;
   }
 
-  private Outcome agents(ClusterFacts facts, List<String> failures) {
+  private Outcome agents(ClusterFacts facts, WorkloadObservation observed, WorkloadPlan plan, List<String> failures) {
     TlsSpec.Plane plane = cluster.getSpec().tls().client();
-    WorkloadObservation observed = observe(facts.frozen() ? usersWhilePaused() : facts.store().map(read -> read.without(facts.inherited())));
-    if (observed.pods().stream().noneMatch(this::asksUs) && observed.secrets().values().stream().noneMatch(secret -> secret.cluster().equals(Optional.of(ref)))) {
+    if (observed.pods().isEmpty() && observed.secrets().values().stream().noneMatch(secret -> secret.cluster().equals(Optional.of(ref)))) {
       // Nobody waits for a store that is still being made, say.
       failures.clear();
     }
-    Map<Workload, WorkloadObservation.Owner> found = new HashMap<>();
-    planner.undecided(observed).forEach(workload -> found.put(workload, owners.of(workload)));
-    WorkloadPlan plan = planner.plan(observed.withOwners(found));
     // Without authorities a Secret would make agents believe that the cluster speaks plain text.
     if (!facts.frozen()) {
       act(plan.actions(), observed, failures);
@@ -181,7 +190,7 @@ public final class WorkloadRuntime implements AutoCloseable {
       planner.waiting(observed).forEach(waits -> problems.add(waits + ": " + why));
     }
     problems.addAll(plan.problems());
-    if (!facts.trusted().isEmpty() && needsCertificates() && !certificates.issuesForClients(cluster) && observed.pods().stream().anyMatch(this::asksUs)) {
+    if (!facts.trusted().isEmpty() && needsCertificates() && !certificates.issuesForClients(cluster) && !observed.pods().isEmpty()) {
       problems.addFirst("clients need a certificate, but with tls.client.mode " + plane.mode() + " the operator issues none to workloads");
     }
     boolean again = facts.frozen() ? !cluster.getSpec().paused() : !failures.isEmpty();
@@ -195,10 +204,6 @@ public final class WorkloadRuntime implements AutoCloseable {
     } catch (StoreException e) {
       return Optional.empty();
     }
-  }
-
-  private boolean asksUs(PodSeen pod) {
-    return pod.declaration().cluster().equals(ref);
   }
 
   private ClusterFacts facts(List<String> failures) {
@@ -256,8 +261,10 @@ public final class WorkloadRuntime implements AutoCloseable {
   }
 
   private WorkloadObservation observe(Optional<Users> read) {
-    Map<Workload, Secret> cached = cachedSecrets();
-    List<PodSeen> pods = caches.agentPods().stream().flatMap(pod -> seen(pod, cached).stream()).toList();
+    List<PodSeen> pods = caches.agentPods(ref).stream().flatMap(pod -> seen(pod).stream()).toList();
+    Map<Workload, Secret> cached = new HashMap<>();
+    caches.agentSecrets(ref).forEach(secret -> AgentSecret.workload(secret).ifPresent(workload -> cached.put(workload, secret)));
+    pods.forEach(pod -> cached.computeIfAbsent(pod.workload(), workload -> caches.agentSecret(workload).orElse(null)));
     Map<Workload, SecretSeen> secrets = new HashMap<>();
     Map<Workload, String> passwords = new HashMap<>();
     cached.forEach((workload, secret) -> {
@@ -268,19 +275,13 @@ public final class WorkloadRuntime implements AutoCloseable {
         ref, cluster.getSpec().injection(), cluster.getSpec().wantsAuth(), pods, secrets, read, users.proven(passwords), watched, Map.of());
   }
 
-  private Map<Workload, Secret> cachedSecrets() {
-    Map<Workload, Secret> found = new HashMap<>();
-    caches.agentSecrets().forEach(secret -> AgentSecret.workload(secret).ifPresent(workload -> found.put(workload, secret)));
-    return found;
-  }
-
   /** A pod without an agent gets a Secret too, because its repair waits for one. */
-  private static Optional<PodSeen> seen(Pod pod, Map<Workload, Secret> secrets) {
+  private Optional<PodSeen> seen(Pod pod) {
     boolean ended = pod.getStatus() != null && ENDED.contains(String.valueOf(pod.getStatus().getPhase()));
     return Declaration.of(pod.getMetadata(), pod.getMetadata().getNamespace()).map(asked -> {
       Workload workload =
           WorkloadScope.mounted(pod, asked.cluster())
-              .orElseGet(() -> CredentialChoice.of(pod, asked, one -> Optional.ofNullable(secrets.get(one)), _ -> Optional.empty()).workload());
+              .orElseGet(() -> CredentialChoice.of(pod, asked, caches::agentSecret, _ -> Optional.empty()).workload());
       return new PodSeen(workload, pod.getMetadata().getName(), pod.getMetadata().getUid(), ended, asked);
     });
   }
@@ -346,9 +347,8 @@ public final class WorkloadRuntime implements AutoCloseable {
 
   /** Asks the API server, because a cache does not prove an absence. */
   private Stream<PodSeen> livePods(Workload workload, ClusterRef asked) {
-    Map<Workload, Secret> secrets = cachedSecrets();
     return client.pods().inNamespace(workload.namespace()).withLabel(Declaration.INJECT).list().getItems().stream()
-        .flatMap(pod -> seen(pod, secrets).stream())
+        .flatMap(pod -> seen(pod).stream())
         .filter(pod -> pod.workload().equals(workload) && !pod.ended() && pod.declaration().cluster().equals(asked));
   }
 
@@ -428,7 +428,7 @@ public final class WorkloadRuntime implements AutoCloseable {
   }
 
   private void tell(List<WorkloadPlan.Refusal> refusals) {
-    Map<String, Pod> pods = caches.agentPods().stream().collect(Collectors.toMap(pod -> pod.getMetadata().getUid(), pod -> pod, (one, other) -> one));
+    Map<String, Pod> pods = caches.agentPods(ref).stream().collect(Collectors.toMap(pod -> pod.getMetadata().getUid(), pod -> pod, (one, other) -> one));
     for (WorkloadPlan.Refusal refusal : refusals) {
       Pod pod = pods.get(refusal.pod().uid());
       if (pod != null && told.add(refusal.pod().uid() + refusal.why())) {

@@ -59,7 +59,7 @@ abstract class ApiServerFixture {
       // The client would take the cluster that kubectl uses, or look for one, and these tests write to what they find.
       throw new IllegalStateException("set KUBECONFIG to the API server that these tests may write to");
     }
-    client = new KubernetesClientBuilder().build();
+    client = new KubernetesClientBuilder().withHttpClientBuilderConsumer(http -> http.addOrReplaceInterceptor("reduced", new ReducedCopies())).build();
     try (Stream<Path> files = Files.list(crds())) {
       for (Path file : files.toList()) {
         client.load(Files.newInputStream(file)).forceConflicts().serverSideApply();

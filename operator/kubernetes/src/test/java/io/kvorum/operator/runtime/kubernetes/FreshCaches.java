@@ -1,8 +1,10 @@
 package io.kvorum.operator.runtime.kubernetes;
 
+import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
@@ -11,28 +13,55 @@ import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.observe.CredentialsReport;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Caches that are never old. */
-record FreshCaches(KubernetesClient client) implements Caches {
+class FreshCaches implements Caches {
+  private final KubernetesClient client;
+
+  FreshCaches(KubernetesClient client) {
+    this.client = client;
+  }
+
+  @Override
+  public Optional<String> version(HasMetadata object) {
+    return Optional.empty();
+  }
+
+  @Override
+  public Optional<Map<String, String>> versions(String namespace, String cluster) {
+    return Optional.empty();
+  }
+
+  @Override
+  public Optional<List<Secret>> secrets(String namespace, String cluster) {
+    return Optional.of(ReducedCopies.of(client.secrets().inNamespace(namespace).withLabel(Names.CLUSTER, cluster).list().getItems()));
+  }
+
+  @Override
+  public Optional<Boolean> isVolumeDeleting(String name) {
+    return Optional.empty();
+  }
+
   @Override
   public List<Pod> pods(String namespace, String cluster) {
-    return client.pods().inNamespace(namespace).withLabel(Names.CLUSTER, cluster).list().getItems();
+    return ReducedCopies.of(client.pods().inNamespace(namespace).withLabel(Names.CLUSTER, cluster).list().getItems());
   }
 
   @Override
   public List<Pod> pods() {
-    return client.pods().inAnyNamespace().withLabel(Names.CLUSTER).list().getItems();
+    return ReducedCopies.of(client.pods().inAnyNamespace().withLabel(Names.CLUSTER).list().getItems());
   }
 
   @Override
   public List<PersistentVolumeClaim> claims(String namespace, String cluster) {
-    return client.persistentVolumeClaims().inNamespace(namespace).withLabel(Names.CLUSTER, cluster).list().getItems();
+    return ReducedCopies.of(client.persistentVolumeClaims().inNamespace(namespace).withLabel(Names.CLUSTER, cluster).list().getItems());
   }
 
   @Override
   public List<Node> nodes() {
-    return client.nodes().list().getItems();
+    return ReducedCopies.of(client.nodes().list().getItems());
   }
 
   @Override

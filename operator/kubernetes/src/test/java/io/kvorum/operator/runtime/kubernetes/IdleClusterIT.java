@@ -47,6 +47,8 @@ class IdleClusterIT extends ApiServerFixture {
   private static final int PASSES = 20;
 
   private final List<String> writes = new CopyOnWriteArrayList<>();
+  private final List<String> requests = new CopyOnWriteArrayList<>();
+  private String cachedVersion = "1";
   private Instant now = Instant.now();
   private final Clock clock = ((InstantSource) () -> now).withZone(ZoneOffset.UTC);
 
@@ -60,35 +62,7 @@ class IdleClusterIT extends ApiServerFixture {
   void nothingIsWrittenUntilSomebodyChangesAnObject() {
     apply("replicas: 1, auth: {enabled: true}");
     try (KubernetesClient counted = countingClient()) {
-      runtime =
-          new KubernetesRuntime(
-              new KubernetesRuntime.Installation(
-                  counted,
-                  new FreshCaches(client),
-                  new Defaults("kvorum/kvorum", "cluster.local"),
-                  clock,
-                  new SecureRandom(),
-                  "it"),
-              new KubernetesRuntime.Target(namespace, "kv"));
-      ClusterEngine engine =
-          new ClusterEngine(
-              runtime,
-              store(),
-              new Planner()::plan,
-              StatusWriter::status,
-              ClusterEngine.Progress.NONE);
-      await(() -> engine.pass() != null && pod() != null);
-      report(
-          pod(),
-          Serialization.unmarshal(
-              """
-              phase: Running
-              podIP: 10.0.0.1
-              conditions: [{type: Ready, status: 'True'}]
-              containerStatuses: [{name: kvorum, image: i, imageID: i, ready: true, restartCount: 0, state: {running: {}}}]
-              """,
-              PodStatus.class));
-      assertThat(passes(engine).condition("Ready").orElseThrow().reason()).isEqualTo("AllHealthy");
+      ClusterEngine engine = healthyCluster(counted, new FreshCaches(client));
       assertThat(writes).as("the writes that made the cluster were counted").isNotEmpty();
 
       writes.clear();
@@ -124,6 +98,72 @@ class IdleClusterIT extends ApiServerFixture {
     }
   }
 
+  @Test
+  void cachesSpareTheRequestsOfAnIdleClusterButNeverCauseAWrite() {
+    apply("replicas: 1, auth: {enabled: true}");
+    Caches stale =
+        new FreshCaches(client) {
+          @Override
+          public Optional<Map<String, String>> versions(String namespace, String cluster) {
+            return Optional.of(Map.of("uid", cachedVersion));
+          }
+        };
+    String read = "GET /apis/kvorum.io/v1alpha1/namespaces/" + namespace + "/kvorumclusters/kv";
+    try (KubernetesClient counted = countingClient()) {
+      ClusterEngine engine = healthyCluster(counted, stale);
+      assertThat(requestsOfPass(engine)).isEmpty();
+      cachedVersion = "2";
+      assertThat(requestsOfPass(engine)).as("after a change").startsWith(read);
+      now = now.plusSeconds(120);
+      assertThat(requestsOfPass(engine)).as("in case a watch hangs").startsWith(read);
+
+      apply("replicas: 1, auth: {enabled: true}, paused: true");
+      assertThat(requestsOfPass(engine)).as("the caches have missed the pause").isEmpty();
+      client.resource(pod()).withGracePeriod(0).delete();
+      assertThat(requestsOfPass(engine)).startsWith(read);
+      assertThat(pod()).as("the pod of a paused cluster").isNull();
+    }
+  }
+
+  private List<String> requestsOfPass(ClusterEngine engine) {
+    requests.clear();
+    engine.pass();
+    return requests;
+  }
+
+  private ClusterEngine healthyCluster(KubernetesClient counted, Caches caches) {
+    runtime =
+        new KubernetesRuntime(
+            new KubernetesRuntime.Installation(
+                counted,
+                caches,
+                new Defaults("kvorum/kvorum", "cluster.local"),
+                clock,
+                new SecureRandom(),
+                "it"),
+            new KubernetesRuntime.Target(namespace, "kv"));
+    ClusterEngine engine =
+        new ClusterEngine(
+            runtime,
+            store(),
+            new Planner()::plan,
+            StatusWriter::status,
+            ClusterEngine.Progress.NONE);
+    await(() -> engine.pass() != null && pod() != null);
+    report(
+        pod(),
+        Serialization.unmarshal(
+            """
+            phase: Running
+            podIP: 10.0.0.1
+            conditions: [{type: Ready, status: 'True'}]
+            containerStatuses: [{name: kvorum, image: i, imageID: i, ready: true, restartCount: 0, state: {running: {}}}]
+            """,
+            PodStatus.class));
+    assertThat(passes(engine).condition("Ready").orElseThrow().reason()).isEqualTo("AllHealthy");
+    return engine;
+  }
+
   private KvorumClusterStatus passes(ClusterEngine engine) {
     KvorumClusterStatus status = KvorumClusterStatus.EMPTY;
     for (int i = 0; i < PASSES; i++) {
@@ -147,6 +187,7 @@ class IdleClusterIT extends ApiServerFixture {
         new Interceptor() {
           @Override
           public void before(BasicBuilder builder, HttpRequest request, RequestTags tags) {
+            requests.add(request.method() + " " + request.uri().getPath());
             if (!request.method().equals("GET")) {
               writes.add(request.method() + " " + request.uri().getPath());
             }

@@ -19,6 +19,7 @@ import io.kvorum.operator.desired.Spread;
 import io.kvorum.operator.observe.Placement;
 import io.kvorum.operator.runtime.Owners;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,14 +34,16 @@ class NodePlacementTest {
   private static final String ZONE_A = Spread.ZONE + ": a";
 
   private static Node node(String name, String labels, String spec) {
-    return Serialization.unmarshal(
-        """
-        metadata: {name: %s, labels: {kubernetes.io/hostname: host-%s, %s}}
-        spec: {%s}
-        status: {conditions: [{type: Ready, status: "True"}]}
-        """
-            .formatted(name, name, labels, spec),
-        Node.class);
+    Node whole =
+        Serialization.unmarshal(
+            """
+            metadata: {name: %s, labels: {kubernetes.io/hostname: host-%s, %s}}
+            spec: {%s}
+            status: {conditions: [{type: Ready, status: "True"}]}
+            """
+                .formatted(name, name, labels, spec),
+            Node.class);
+    return ReducedCopies.of(List.of(whole)).getFirst();
   }
 
   private static KvorumCluster cluster(String podTemplate, String status) {
@@ -169,6 +172,26 @@ class NodePlacementTest {
     String term = "{key: %s, operator: %s, values: ['%s']}".formatted(key, operator, value);
     var pod = cluster(required(term), "").getSpec().podTemplate();
     assertThat(NodeFilter.accepts(node("a", "cores: '8'", ""), pod, DEFAULTS)).isEqualTo(accepts);
+  }
+
+  @Test
+  void ofManyEqualNodesTheFirstUsableOnesAreKeptAndSoIsEachZone() {
+    NodePlacement placement = new NodePlacement(_ -> Optional.empty());
+    List<Node> nodes = new ArrayList<>(List.of(node("other", Spread.ZONE + ": b", "")));
+    Placement seen = Placement.NONE;
+    for (int second = 0; second < 2; second++) {
+      for (int i = 0; i < 50; i++) {
+        nodes.addFirst(node("n" + nodes.size(), ZONE_A, "unschedulable: " + (i > 40)));
+      }
+      Instant at = NOW.plusSeconds(second);
+      seen =
+          placement.observe(
+              cluster("", ""), DEFAULTS, nodes, List.of(), Map.of(), Optional.empty(), at);
+    }
+    assertThat(seen.nodes())
+        .hasSize(33)
+        .anyMatch(node -> node.name().equals("other"))
+        .allMatch(node -> node.usableSince().equals(Optional.of(NOW)));
   }
 
   @Test

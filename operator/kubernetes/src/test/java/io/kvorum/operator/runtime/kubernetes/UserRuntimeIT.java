@@ -16,6 +16,7 @@ import io.kvorum.operator.observe.Observation.Certificates.Phase;
 import io.kvorum.operator.users.UserSecret;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.kvorum.operator.workload.ModelUsers;
+import io.kvorum.operator.workload.Workload;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.util.HashSet;
@@ -54,7 +55,17 @@ class UserRuntimeIT extends ApiServerFixture {
     }
 
     @Override
-    public List<Secret> agentSecrets() {
+    public List<Pod> agentPods(ClusterRef cluster) {
+      return List.of();
+    }
+
+    @Override
+    public Optional<Secret> agentSecret(Workload workload) {
+      return Optional.empty();
+    }
+
+    @Override
+    public List<Secret> agentSecrets(ClusterRef cluster) {
       return List.of();
     }
   }

@@ -24,6 +24,7 @@ import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.inject.Injection;
 import io.kvorum.operator.inject.InjectionContext;
+import io.kvorum.operator.observe.Observation.Certificates;
 import io.kvorum.operator.observe.Observation.Certificates.Phase;
 import io.kvorum.operator.runtime.Owners;
 import io.kvorum.operator.workload.AgentSecret;
@@ -53,6 +54,7 @@ class WorkloadRuntimeIT extends ApiServerFixture {
 
   private final ModelUsers users = new ModelUsers();
   private WorkloadRuntime workloads;
+  private Optional<List<Secret>> staleSecrets = Optional.empty();
   private boolean podCacheLags;
 
   @BeforeEach
@@ -73,19 +75,53 @@ class WorkloadRuntimeIT extends ApiServerFixture {
   private WorkloadRuntime workloadsOf(String cluster) {
     KubernetesRuntime.Installation installation =
         new KubernetesRuntime.Installation(
-            client, new FreshCaches(client), new Defaults("kvorum/kvorum", "cluster.local"), Clock.systemUTC(), new SecureRandom(), "it");
+            client, new LaggingSecrets(), new Defaults("kvorum/kvorum", "cluster.local"), Clock.systemUTC(), new SecureRandom(), "it");
     return new WorkloadRuntime(installation, new FreshWorkloads(), Optional.empty(), Set.of(), new ClusterRef(namespace, cluster), store -> users);
+  }
+
+  private final class LaggingSecrets extends FreshCaches {
+    LaggingSecrets() {
+      super(ApiServerFixture.client);
+    }
+
+    @Override
+    public Optional<List<Secret>> secrets(String namespace, String cluster) {
+      return staleSecrets.or(() -> super.secrets(namespace, cluster));
+    }
+  }
+
+  @Test
+  void aStaleCacheOfTheClustersSecretsReachesNoWorkload() {
+    staleSecrets = new FreshCaches(client).secrets(namespace, "kv");
+    runtime.rotateCertificates(Certificates.Phase.TRUST_BOTH);
+    pass();
+    pod(namespace, "web", Map.of());
+
+    look();
+
+    assertThat(Pem.certificates(text(SECRET, Secrets.AUTHORITY))).hasSize(2);
   }
 
   private final class FreshWorkloads implements WorkloadCaches {
     @Override
     public List<Pod> agentPods() {
-      return podCacheLags ? List.of() : client.pods().inAnyNamespace().withLabel(Declaration.INJECT).list().getItems();
+      return podCacheLags ? List.of() : ReducedCopies.ofAgents(client.pods().inAnyNamespace().withLabel(Declaration.INJECT).list().getItems());
     }
 
     @Override
-    public List<Secret> agentSecrets() {
-      return client.secrets().inAnyNamespace().withLabel(AgentSecret.CLUSTER).list().getItems();
+    public List<Pod> agentPods(ClusterRef cluster) {
+      return agentPods().stream().filter(pod -> Declaration.of(pod.getMetadata(), pod.getMetadata().getNamespace()).orElseThrow().cluster().equals(cluster)).toList();
+    }
+
+    @Override
+    public List<Secret> agentSecrets(ClusterRef cluster) {
+      return client.secrets().inAnyNamespace().withLabel(AgentSecret.CLUSTER, cluster.name()).withLabel(AgentSecret.CLUSTER_NAMESPACE, cluster.namespace()).list().getItems();
+    }
+
+    @Override
+    public Optional<Secret> agentSecret(Workload workload) {
+      return Optional.ofNullable(client.secrets().inNamespace(workload.namespace()).withName(workload.secret()).get())
+          .filter(secret -> AgentSecret.cluster(secret).isPresent());
     }
   }
 
