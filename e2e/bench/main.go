@@ -29,6 +29,7 @@ import (
 	"kvorum.io/e2e/bench/fairness"
 	"kvorum.io/e2e/bench/large"
 	"kvorum.io/e2e/bench/measure"
+	"kvorum.io/e2e/bench/operator"
 	"kvorum.io/e2e/bench/registry"
 	"kvorum.io/e2e/bench/report"
 	"kvorum.io/e2e/bench/undo"
@@ -49,6 +50,7 @@ var commands = []command{
 	{"jitter", "whether the leader stays while the delays of disks and links vary", 1, environment.Jitter},
 	{"large", "a database of millions of objects", 1, large.Command},
 	{"registry", "three members as a service registry", 1, registry.Command},
+	{"operator", "one operator with hundreds of clusters on thousands of simulated nodes", 1, operator.Command},
 	{"floods", "what one client's flood does to a quiet client", 1, fairness.Floods},
 	{"cost", "the cost of puts and gets beside that of -old, in many short turns", 9, fairness.Cost},
 	{"lone", "what fair shares cost a lone client", 9, fairness.Lone},
@@ -100,7 +102,7 @@ func (o *options) parse(arguments []string) (func(*measure.Session), error) {
 	flags.BoolVar(&o.alone, "alone", o.alone, "leave etcd out")
 	flags.StringVar(&o.flags, "flags", "", "further flags for -server and -native, separated by spaces")
 	flags.IntVar(&o.rounds, "rounds", commands[i].rounds, "the number of turns of each server")
-	flags.Float64Var(&o.scale, "scale", o.scale, "multiplies the number of requests of compare and workloads")
+	flags.Float64Var(&o.scale, "scale", o.scale, "multiplies the number of requests of compare and workloads, and the objects of operator")
 	benchmark := commands[i].declare(flags)
 	_ = flags.Parse(arguments[1:])
 	if flags.NArg() > 0 && arguments[0] != "workloads" {
