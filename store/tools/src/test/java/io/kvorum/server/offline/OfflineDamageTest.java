@@ -200,7 +200,7 @@ class OfflineDamageTest {
   private Map<String, String> imported() throws Exception {
     Result result =
         run(
-            (result, progress) -> new ImportCommand(result, progress, Map.of()),
+            (stdout, stderr) -> new ImportCommand(stdout, stderr, Map.of()),
             data + ".db",
             "--data-dir",
             data + ".imported");
