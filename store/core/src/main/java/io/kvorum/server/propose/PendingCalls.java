@@ -1,5 +1,6 @@
 package io.kvorum.server.propose;
 
+import io.grpc.Context;
 import io.grpc.Status;
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.internal.LogRequest;
@@ -14,6 +15,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -45,8 +47,7 @@ public final class PendingCalls implements WaitingCalls {
   /** No waiting call began before this time, so none times out until a request limit later. */
   private long oldestNanos;
 
-  /** Written by the sweeping timer alone. */
-  private volatile long timedOut;
+  private final LongAdder timedOut = new LongAdder();
 
   /**
    * @param memberId this member
@@ -120,9 +121,9 @@ public final class PendingCalls implements WaitingCalls {
     return count;
   }
 
-  /** Calls that were given up after the request limit. */
+  /** Calls that were given up after the request limit, or by their clients before they were applied. */
   long timedOut() {
-    return timedOut;
+    return timedOut.sum();
   }
 
   /** Gives up what waits for longer than the request limit. Called by one timer, every few hundred milliseconds. */
@@ -138,7 +139,7 @@ public final class PendingCalls implements WaitingCalls {
         continue;
       }
       if (now - call.startNanos >= timeoutNanos) {
-        timedOut++;
+        timedOut.increment();
         call.givenUp(leadership.reason(call.startNanos, status.get()));
       } else if (call.startNanos - oldestNanos < 0) {
         oldestNanos = call.startNanos;
@@ -166,6 +167,7 @@ public final class PendingCalls implements WaitingCalls {
     private final long id;
     private final long startNanos;
     private final Completion<?> completion;
+    private final Context caller = Context.current();
 
     /** Null while it is not known what is asked for. */
     private OperationTimes.Outcomes outcomes;
@@ -188,6 +190,9 @@ public final class PendingCalls implements WaitingCalls {
     private boolean taken(boolean applied) {
       if (!slots.compareAndSet(slot(id), this, null)) {
         return false;
+      }
+      if (applied && caller.cancellationCause() != null) {
+        timedOut.increment();
       }
       if (outcomes != null) {
         outcomes.record(applied, nanoTime.getAsLong() - startNanos);

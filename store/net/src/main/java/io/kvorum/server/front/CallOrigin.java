@@ -44,6 +44,10 @@ public record CallOrigin(String protocol, String address, String partOf, String 
       SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
       return new CallOrigin("grpc", address(remote), "", subject(session));
     }
+    return passedIn(headers);
+  }
+
+  static CallOrigin passedIn(Metadata headers) {
     byte[] passed = headers.get(KEY);
     if (passed == null) {
       return NONE;

@@ -2,6 +2,7 @@ package io.kvorum.server.front;
 
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerServiceDefinition;
@@ -38,7 +39,14 @@ public final class LocalPort implements AutoCloseable {
       throws IOException {
     InProcessServerBuilder builder = InProcessServerBuilder.forName(name).directExecutor();
     if (meter != null) {
-      builder.addStreamTracerFactory(meter);
+      builder.addStreamTracerFactory(
+          new ServerStreamTracer.Factory() {
+            /** As in etcd, a lock or an election counts as one call, without those that it makes. */
+            @Override
+            public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+              return CallOrigin.passedIn(headers).partOf().isEmpty() ? meter.newServerStreamTracer(method, headers) : new ServerStreamTracer() {};
+            }
+          });
     }
     services.forEach(builder::addService);
     interceptors.forEach(builder::intercept);

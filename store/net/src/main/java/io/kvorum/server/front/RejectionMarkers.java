@@ -2,6 +2,7 @@ package io.kvorum.server.front;
 
 import io.grpc.Status;
 import io.kvorum.client.EtcdError;
+import io.kvorum.server.metrics.CallMeter.UnreadableRequest;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
@@ -79,11 +80,13 @@ final class RejectionMarkers {
 
   /** Returns the error for an oversized request, with the text of grpc-go. */
   static Status tooLarge(int length, int largest) {
-    return Status.RESOURCE_EXHAUSTED.withDescription(
-        "grpc: received message larger than max ("
-            + Integer.toUnsignedString(length)
-            + " vs. "
-            + largest
-            + ")");
+    return Status.RESOURCE_EXHAUSTED
+        .withDescription(
+            "grpc: received message larger than max ("
+                + Integer.toUnsignedString(length)
+                + " vs. "
+                + largest
+                + ")")
+        .withCause(new UnreadableRequest());
   }
 }

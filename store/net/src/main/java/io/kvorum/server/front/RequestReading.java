@@ -14,6 +14,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.ProtoUtils;
+import io.kvorum.server.metrics.CallMeter.UnreadableRequest;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -97,14 +98,14 @@ final class RequestReading {
         }
         Throwable cause = broken.getCause();
         String why = cause == null ? broken.getStatus().getDescription() : cause.getMessage();
-        return new Refused(Status.INTERNAL.withDescription(UNREADABLE + why));
+        return new Refused(Status.INTERNAL.withDescription(UNREADABLE + why).withCause(new UnreadableRequest()));
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
     }
 
     private Refused tooLargeInside() {
-      return new Refused(Status.RESOURCE_EXHAUSTED.withDescription("grpc: received message after decompression larger than max " + maxMessageBytes));
+      return new Refused(Status.RESOURCE_EXHAUSTED.withDescription("grpc: received message after decompression larger than max " + maxMessageBytes).withCause(new UnreadableRequest()));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.kvorum.server.metrics;
 
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
@@ -63,6 +64,9 @@ public final class CallMeter extends ServerStreamTracer.Factory implements Metri
     return method == null ? NOT_COUNTED : new Call(method);
   }
 
+  /** The cause of a status for an oversized or malformed request, which etcd does not count as its own failure. */
+  public static final class UnreadableRequest extends Exception {}
+
   /** What is counted of one method. */
   private static final class Method {
     private final MethodDescriptor<?, ?> descriptor;
@@ -98,6 +102,7 @@ public final class CallMeter extends ServerStreamTracer.Factory implements Metri
   private final class Call extends ServerStreamTracer {
     private final Method method;
     private final long began;
+    private volatile Context context = Context.ROOT;
 
     Call(Method method) {
       this.method = method;
@@ -123,7 +128,24 @@ public final class CallMeter extends ServerStreamTracer.Factory implements Metri
     }
 
     @Override
+    public void serverCallStarted(ServerCallInfo<?, ?> call) {
+      context = Context.current();
+    }
+
+    /** A client that exits is no failure. Only the call's context tells whether the status is the transport's: it is then cancelled with a cause. */
+    @Override
     public void streamClosed(Status status) {
+      Status.Code code = status.getCode();
+      if (method.unary && status.getCause() instanceof UnreadableRequest) {
+        count(Status.INVALID_ARGUMENT);
+      } else if (status.isOk() || context == Context.ROOT || code == Status.Code.INTERNAL || (method.unary && code == Status.Code.DEADLINE_EXCEEDED)) {
+        count(status);
+      } else {
+        context.addListener(ended -> count(ended.cancellationCause() == null ? status : Status.CANCELLED), Runnable::run);
+      }
+    }
+
+    private void count(Status status) {
       method.handled[status.getCode().value()].increment();
       if (method.seconds != null) {
         method.seconds.record(System.nanoTime() - began);

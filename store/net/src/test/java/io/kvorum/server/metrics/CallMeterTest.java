@@ -2,6 +2,7 @@ package io.kvorum.server.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
@@ -64,6 +65,19 @@ class CallMeterTest {
     assertThat(text(meter)).doesNotContain("stream_failures");
     call(meter, WATCH, Status.UNAVAILABLE);
     assertThat(text(meter)).contains("etcd_network_server_stream_failures_total{API=\"watch\",Type=\"send\"} 1\n");
+  }
+
+  @Test
+  void a_watch_that_reaches_its_deadline_is_no_failure_but_one_that_the_member_ends_is() {
+    CallMeter meter = meter(false);
+    for (Status status : List.of(Status.DEADLINE_EXCEEDED, Status.UNAVAILABLE)) {
+      Context.CancellableContext context = Context.ROOT.withCancellation();
+      ServerStreamTracer call = meter.newServerStreamTracer(WATCH, new Metadata());
+      context.run(() -> call.serverCallStarted((ServerStreamTracer.ServerCallInfo<?, ?>) null));
+      call.streamClosed(status);
+      context.cancel(status == Status.UNAVAILABLE ? null : status.asException());
+    }
+    assertThat(text(meter)).containsPattern("Canceled.*Watch.* 1").containsPattern("Unavailable.*Watch.* 1").containsPattern("DeadlineExceeded.*Watch.* 0");
   }
 
   @Test
