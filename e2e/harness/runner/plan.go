@@ -119,17 +119,19 @@ func newPlan(s settings) plan {
 		{"upgrade", reliability, "data of earlier releases opens; members roll forward and back under load", []step{
 			upgrade(lastRelease), upgrade(fourthRelease), upgrade(thirdRelease), upgrade(secondRelease), upgrade(firstRelease),
 		}},
-		{"space", reliability, "full volumes lose nothing, and are freed as the manual says; leases survive paused members", []step{
+		{"space", reliability, "full volumes lose nothing, and are freed as the manual says; leases survive paused members; causes of slowness are named", []step{
 			{name: "space", run: goTest + `./reliability/space -server "$SERVER" -old "$(reliability/roll/build.sh ` + lastRelease + `)"`,
 				needs: append([]string{"build-" + lastRelease}, builtWithGo...), requires: []requirement{root}, cores: 1, jvm: quick},
+			{name: "diagnosis", run: goTest + `./compatibility/mixed -run ^TestDiagnosis -server "$JVM_BUILD/bin/kvorum" -peers "$PEERS_BIN" -previous "$(reliability/roll/build.sh ` + lastRelease + `)"`,
+				needs: append([]string{"build-" + lastRelease}, builtWithEtcd...), requires: []requirement{root}, cores: 1, jvm: quick},
 		}},
 		{"timer", reliability, "the backup timer of the Debian package works under systemd", []step{
 			{name: "backup-timer", run: `release/timer.sh "$SERVER"`, needs: built, requires: []requirement{root, curl, openssl, prometheus, systemd}, cores: 1},
 		}},
-		{"mixed", extended, "Kvorum converts etcd's directories, and the two refuse to mix otherwise; a standby survives disasters of its source, and moves a kube-apiserver", []step{
+		{"mixed", extended, "Kvorum converts etcd's directories, and the two refuse to mix otherwise; a standby survives disasters of its source, and moves a kube-apiserver; metrics match etcd's", []step{
 			mixed("mixed-standbys", "-run '^TestStandby'"), mixed("mixed-conversions", "-run '^TestConversion'"),
 			// The suite upgrade runs the tests that need a release.
-			mixed("mixed", "-skip '^TestStandby|^TestConversion|PreviousRelease'"),
+			mixed("mixed", "-skip '^TestStandby|^TestConversion|^TestDiagnosis|PreviousRelease'"),
 		}},
 		{"migration", compatibility, "snapshots and data directories go from etcd to Kvorum and back, and a standby replaces etcd and hands back, also under load", migration(s)},
 		{"console", tools, "the console works in a browser, with a keyboard, on a phone and in dark mode, and changes keys only as the user who logged in", []step{

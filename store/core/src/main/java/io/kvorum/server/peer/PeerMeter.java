@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiConsumer;
 
 /** What goes over the wire between this member and each other one: etcd's {@code etcd_network_*} families of peers. */
 final class PeerMeter implements MetricSource {
@@ -19,6 +20,7 @@ final class PeerMeter implements MetricSource {
   private static final double SNAPSHOT_FIRST_SECONDS = 0.1;
   private static final int SNAPSHOT_BOUNDS = 10;
   private static final long REPORT_NANOS_MAX = 3_000_000_000L;
+  private static final long DELAYS_NANOS_MAX = 30_000_000_000L;
 
   private final String local;
   private final Map<Long, Peer> peers = new ConcurrentHashMap<>();
@@ -103,6 +105,15 @@ final class PeerMeter implements MetricSource {
   /** A heartbeat found no room in the queue to its member. */
   void heartbeatFailed() {
     heartbeatsFailed.increment();
+  }
+
+  /** Visits the peers that have lately reported their delays. One that is connected may be too slow to report often. */
+  void forEachReporting(long nowNanos, BiConsumer<Long, Peer> visitor) {
+    peers.forEach((id, peer) -> {
+      if (peer.report != null && peer.report.hasDelays() && nowNanos - peer.reportedNanos < (peer.active ? DELAYS_NANOS_MAX : REPORT_NANOS_MAX)) {
+        visitor.accept(id, peer);
+      }
+    });
   }
 
   /** Returns the clocks of the connected peers. */

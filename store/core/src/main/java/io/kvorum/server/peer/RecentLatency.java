@@ -8,11 +8,13 @@ import java.util.Arrays;
  */
 public final class RecentLatency {
   private static final long SPACING_NANOS_MIN = 700_000_000;
+  private static final long CURRENT_NANOS = 30_000_000_000L;
   private static final int RUN = 8;
   private static final int BLOCK = 20;
 
   private final long[] newestFirst = new long[3 * BLOCK];
   private long sampledNanos;
+  private long shortestNanos = Long.MAX_VALUE;
 
   /** Takes the duration of an operation that has just ended. */
   public synchronized void record(long nanos, long nowNanos) {
@@ -20,6 +22,7 @@ public final class RecentLatency {
       System.arraycopy(newestFirst, 0, newestFirst, 1, newestFirst.length - 1);
       newestFirst[0] = Math.max(1, nanos);
       sampledNanos = nowNanos;
+      shortestNanos = Math.min(shortestNanos, nanos);
     }
   }
 
@@ -30,6 +33,15 @@ public final class RecentLatency {
       frequent = Math.min(frequent, sorted(from, BLOCK)[BLOCK - BLOCK / 5]);
     }
     return Math.max(sorted(0, RUN)[0], frequent);
+  }
+
+  /** Returns the sustained duration, or 0 if the last 30 seconds have no sample. */
+  synchronized long currentNanos(long nowNanos) {
+    return nowNanos - sampledNanos < CURRENT_NANOS ? sustainedNanos() : 0;
+  }
+
+  synchronized long shortestNanos() {
+    return shortestNanos;
   }
 
   /** Returns an estimate that already rises when slowness begins, or 0 without a sample. */

@@ -1,5 +1,6 @@
 package io.kvorum.server.peer;
 
+import io.kvorum.protocol.internal.Delays;
 import io.kvorum.protocol.internal.ProbeResponse;
 import io.kvorum.protocol.v1.Handover;
 import io.kvorum.raft.RaftStatus;
@@ -8,6 +9,8 @@ import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
+import io.kvorum.server.metrics.ProcessPauses;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -21,6 +24,7 @@ public final class SlowLeaderMonitor implements MetricSource {
   private final RaftNode node;
   private final PeerMeter meter;
   private final RecentLatency fsyncs;
+  private final ProcessPauses pauses = new ProcessPauses(Path.of("/"));
   private final HandoverPolicy policy = new HandoverPolicy();
   private final Map<String, Long> countByCause = new HashMap<>(Map.of("disk", 0L, "network", 0L));
   private Handover attempt;
@@ -55,6 +59,7 @@ public final class SlowLeaderMonitor implements MetricSource {
       // A member that hands over and stops has not chosen its successor on purpose.
       requested |= peer != null && peer.active && peer.offeredTerm == raft.term();
     }
+    report.setDelays(measure(System.nanoTime()));
     meter.report = report.setHealthy(healthy).setCoolDownSeconds(policy.coolDownSeconds()).build();
     reports.put(raft.id(), meter.report);
     policy.tick(raft, own.build(), reports, requested).filter(_ -> enabled).ifPresent(this::begin);
@@ -68,6 +73,29 @@ public final class SlowLeaderMonitor implements MetricSource {
           "fsync",
           own.getFsyncNanos() / 1_000_000 + "ms");
     }
+  }
+
+  private Delays.Builder measure(long nowNanos) {
+    var shares = pauses.sample(nowNanos, ProcessPauses.gcNanos());
+    var own = Delays.newBuilder().setFsyncNanos(fsyncs.currentNanos(nowNanos));
+    meter.forEachReporting(
+        nowNanos,
+        (id, peer) ->
+            own.putRoundTripNanos(id, peer.roundTrip.sustainedNanos())
+                .putShortestRoundTripNanos(id, peer.roundTrip.shortestNanos()));
+    return own.setThrottledShare(shares.throttled()).setGcShare(shares.gc());
+  }
+
+  /** Returns the delays of this member, and of the peers that report theirs. */
+  public Map<Long, Delays> delays() {
+    Map<Long, Delays> all = new HashMap<>(Map.of(node.status().id(), meter.report.getDelays()));
+    meter.forEachReporting(System.nanoTime(), (id, peer) -> all.put(id, peer.report.getDelays()));
+    return all;
+  }
+
+  /** Returns whether the peer has just answered a probe. */
+  public boolean responds(long peer) {
+    return meter.of(peer).hasRecentReport();
   }
 
   private void begin(Handover chosen) {
@@ -105,5 +133,9 @@ public final class SlowLeaderMonitor implements MetricSource {
     String name = "kvorum_slow_leader_handovers_total";
     String help = "How often this member has handed over leadership because it was slow.";
     countByCause.forEach((why, n) -> out.counter(name, help, MetricsText.labels("cause", why), n));
+    Delays own = meter.report.getDelays();
+    String share = "The share of the last 10 seconds in ";
+    out.gauge("kvorum_cpu_throttled_ratio", share + "throttled periods.", own.getThrottledShare())
+        .gauge("kvorum_gc_pause_ratio", share + "garbage collection pauses.", own.getGcShare());
   }
 }

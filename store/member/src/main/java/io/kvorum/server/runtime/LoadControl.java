@@ -12,6 +12,7 @@ import io.kvorum.server.load.LoadService;
 import io.kvorum.server.load.LoadTable;
 import io.kvorum.server.load.SlowRequests;
 import io.kvorum.server.peer.PeerCalls;
+import io.kvorum.server.peer.SlowLeaderMonitor;
 import java.util.concurrent.TimeUnit;
 
 /** The parts that count and admit the calls of clients, wired to the current configuration. */
@@ -23,6 +24,7 @@ record LoadControl(LoadInterceptor interceptor, Admission admission, LoadService
       Access access,
       Replica replica,
       PeerCalls peers,
+      SlowLeaderMonitor monitor,
       Threads threads,
       InboundBudget inbound) {
     LoadTable table = new LoadTable(System::nanoTime);
@@ -68,6 +70,7 @@ record LoadControl(LoadInterceptor interceptor, Admission admission, LoadService
             peers,
             replica.watches(),
             interceptor,
+            monitor,
             threads.programs());
     var _ =
         threads

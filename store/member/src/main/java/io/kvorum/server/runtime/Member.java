@@ -73,7 +73,9 @@ final class Member implements AutoCloseable {
     consensus = new Consensus(current, genesis, network, opened, simple, random);
     MemberContext context = consensus.context;
     PeerTransport transport = consensus.transport;
-    services = new Services(context, tokens, transport, directory.member().resolve("standby"));
+    slowLeader = new SlowLeaderMonitor(consensus.node, transport, opened.disk().recentFsyncs);
+    services =
+        new Services(context, tokens, transport, slowLeader, directory.member().resolve("standby"));
     checks = new ContentChecks(consensus, services, network, opened);
     // No client can renew a lease before then.
     services.leases.holdUntil(checks.verified);
@@ -86,7 +88,6 @@ final class Member implements AutoCloseable {
             this::isFounding,
             id -> transport.connectedMillis(id) >= 0);
     scrubber = new Scrubber(opened.store());
-    slowLeader = new SlowLeaderMonitor(consensus.node, transport, opened.disk().recentFsyncs);
     ClientServices.Own own = own(config.name());
     clientServices = new ClientServices(context, services, own, random);
     List<MetricSource> sources =

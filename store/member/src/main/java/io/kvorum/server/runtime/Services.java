@@ -21,6 +21,7 @@ import io.kvorum.server.lease.LocalLeases;
 import io.kvorum.server.maintenance.ContentHash;
 import io.kvorum.server.peer.PeerCalls;
 import io.kvorum.server.peer.PeerTransport;
+import io.kvorum.server.peer.SlowLeaderMonitor;
 import io.kvorum.server.propose.HeapQuota;
 import io.kvorum.server.standby.LagMeter;
 import io.kvorum.server.standby.LocalCluster;
@@ -50,7 +51,12 @@ final class Services {
   final LoadControl load;
   final ResponseBudget responses;
 
-  Services(MemberContext member, Tokens tokens, PeerTransport transport, Path downloads) {
+  Services(
+      MemberContext member,
+      Tokens tokens,
+      PeerTransport transport,
+      SlowLeaderMonitor monitor,
+      Path downloads) {
     CurrentConfig current = member.current();
     Kernel kernel = member.kernel();
     Replica replica = member.replica();
@@ -97,7 +103,7 @@ final class Services {
             standby.leaseSource(threads.programs()));
     promotion = new Promotion(kernel, replica.members(), rules, changes, calls, threads.timer());
     hash = new ContentHash(kernel, threads.workers());
-    load = LoadControl.start(current, kernel, access, replica, calls, threads, inbound);
+    load = LoadControl.start(current, kernel, access, replica, calls, monitor, threads, inbound);
     member.every(SWEEP_MILLIS, SWEEP_MILLIS, tokens::sweep);
   }
 

@@ -6,6 +6,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.client.EtcdError;
+import io.kvorum.protocol.internal.Delays;
 import io.kvorum.protocol.internal.Demands;
 import io.kvorum.protocol.internal.MemberLoad;
 import io.kvorum.protocol.internal.MemberLoadRequest;
@@ -20,6 +21,7 @@ import io.kvorum.server.base.Kernel;
 import io.kvorum.server.cluster.Member;
 import io.kvorum.server.cluster.Members;
 import io.kvorum.server.peer.PeerCalls;
+import io.kvorum.server.peer.SlowLeaderMonitor;
 import io.kvorum.server.watch.WatchHub;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -31,6 +33,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 
 /** Serves {@code kvorum.v1.Load} to clients, and this member's part of it to other members. */
@@ -48,6 +51,7 @@ public final class LoadService implements BindableService {
   private final PeerCalls peers;
   private final WatchHub watches;
   private final LoadInterceptor meter;
+  private final SlowLeaderMonitor monitor;
   private final Executor threads;
 
   // Apart, so that other users cannot use up the turns of root and of other members.
@@ -62,6 +66,7 @@ public final class LoadService implements BindableService {
       PeerCalls peers,
       WatchHub watches,
       LoadInterceptor meter,
+      SlowLeaderMonitor monitor,
       Executor threads) {
     this.kernel = kernel;
     this.access = access;
@@ -69,6 +74,7 @@ public final class LoadService implements BindableService {
     this.peers = peers;
     this.watches = watches;
     this.meter = meter;
+    this.monitor = monitor;
     this.threads = threads;
   }
 
@@ -143,7 +149,22 @@ public final class LoadService implements BindableService {
             .setLimit(limit == 0 ? DEFAULT_LIMIT : limit)
             .setUser(seesAll ? "" : caller.name())
             .build();
-    answer(ask, observer, () -> clusterLoad(request, ask));
+    Supplier<TopResponse> load =
+        () -> clusterLoad(request.getOrder(), ask, _ -> !request.getLocal());
+    answer(ask, observer, request.getDiagnose() ? () -> diagnose(ask) : load);
+  }
+
+  /** Asks only the members that have just reported, so that one that hangs causes no wait. */
+  private TopResponse diagnose(MemberLoadRequest ask) {
+    Map<Long, Delays> known = monitor.delays();
+    var all = ask.toBuilder().setWindowSeconds(DEFAULT_WINDOW_SECONDS).setLimit(LIMIT_MAX);
+    TopResponse load = clusterLoad(TopRequest.Order.TIME, all.build(), monitor::responds);
+    var reports =
+        members.view().members().values().stream()
+            .filter(m -> known.containsKey(m.id()))
+            .map(m -> new SlowCauses.Report(m.id(), m.name(), known.get(m.id())));
+    var diagnosis = SlowCauses.of(reports.toList(), load);
+    return TopResponse.newBuilder().setHeader(load.getHeader()).setDiagnosis(diagnosis).build();
   }
 
   private <T> void answer(MemberLoadRequest ask, StreamObserver<T> observer, Supplier<T> report) {
@@ -168,13 +189,14 @@ public final class LoadService implements BindableService {
         });
   }
 
-  private TopResponse clusterLoad(TopRequest request, MemberLoadRequest ask) {
+  private TopResponse clusterLoad(
+      TopRequest.Order order, MemberLoadRequest ask, LongPredicate wanted) {
     Map<Member, CompletableFuture<MemberLoad>> asked = new LinkedHashMap<>();
     CompletableFuture<MemberLoad> own = new CompletableFuture<>();
     for (Member member : members.view().members().values()) {
       if (member.id() == kernel.memberId()) {
         asked.put(member, own);
-      } else if (!request.getLocal()) {
+      } else if (wanted.test(member.id())) {
         asked.put(member, askMember(member.id(), ask));
       }
     }
@@ -194,7 +216,7 @@ public final class LoadService implements BindableService {
           sources.add(source.build());
         });
     return summary
-        .toResponse(request.getOrder(), ask.getLimit())
+        .toResponse(order, ask.getLimit())
         .setHeader(kernel.header())
         .addAllMembers(sources)
         .setOwnLoadOnly(!ask.getUser().isEmpty())

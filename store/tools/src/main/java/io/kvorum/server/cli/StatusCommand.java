@@ -11,7 +11,10 @@ import io.kvorum.protocol.etcdserverpb.StatusRequest;
 import io.kvorum.protocol.etcdserverpb.StatusResponse;
 import io.kvorum.protocol.v1.AdminGrpc;
 import io.kvorum.protocol.v1.DescribeRequest;
+import io.kvorum.protocol.v1.Diagnosis;
+import io.kvorum.protocol.v1.LoadGrpc;
 import io.kvorum.protocol.v1.Repairs;
+import io.kvorum.protocol.v1.TopRequest;
 import io.kvorum.server.migrate.Progress;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -20,12 +23,12 @@ import java.util.List;
 import java.util.Set;
 import picocli.CommandLine.Command;
 
-/** {@code kvorum status}. Only the repairs need a Kvorum call, so it also works with etcd. */
+/** {@code kvorum status}. It also works with etcd, which reports no repairs and no diagnosis. */
 @Command(
     name = "status",
     description = {
       "Shows the role, revision and size of the member at each endpoint, and the damaged files that"
-          + " it has repaired in the last 7 days.",
+          + " it has repaired in the last 7 days. If the cluster is slow, it names the cause.",
       "The exit code is 1 if one does not respond, has no leader, reports an alarm or cannot finish"
           + " a repair, or if the endpoints disagree about the cluster, its history, its members or"
           + " its leader."
@@ -47,13 +50,19 @@ public final class StatusCommand extends EachMemberCommand {
       for (Reply<StatusResponse> reply : replies.list()) {
         repairs.add(repairs(session, reply.endpoint()));
       }
+      Diagnosis diagnosis = diagnosis(session, replies.list());
       if (printer.isJson()) {
-        printer.line(json(replies, repairs));
+        printer.line(json(replies, repairs, diagnosis));
       } else if (!replies.list().isEmpty()) {
         printTable(printer, replies.list(), members(session, replies.list()));
         printRepairs(printer, replies.list(), repairs);
       }
       printer.flush();
+      if (!printer.isJson()) {
+        diagnosis
+            .getCausesList()
+            .forEach(c -> warn("slow: " + c.getFinding() + " " + c.getAdvice()));
+      }
       Set<String> problems = problems(replies.list());
       problems.addAll(disagreements(session, replies.list()));
       problems.forEach(this::warn);
@@ -76,11 +85,33 @@ public final class StatusCommand extends EachMemberCommand {
     }
   }
 
-  private static JsonArray json(Replies<StatusResponse> replies, List<Repairs> repairs) {
+  /** Any member since 0.6.0 covers the whole cluster. Older ones must not wait for their peers. */
+  private static Diagnosis diagnosis(Session session, List<Reply<StatusResponse>> replies)
+      throws InterruptedException {
+    TopRequest request = TopRequest.newBuilder().setDiagnose(true).setLocal(true).build();
+    for (Reply<StatusResponse> reply : replies) {
+      try {
+        List<Address> one = List.of(reply.endpoint());
+        var response = session.call(one, Session.Kind.LOCAL_READ, LoadGrpc.getTopMethod(), request);
+        if (response.hasDiagnosis()) {
+          return response.getDiagnosis();
+        }
+      } catch (IOException | StatusRuntimeException refused) {
+        // etcd lacks this call, and the status is useful without it.
+      }
+    }
+    return Diagnosis.getDefaultInstance();
+  }
+
+  private static JsonArray json(
+      Replies<StatusResponse> replies, List<Repairs> repairs, Diagnosis diagnosis) {
     JsonArray json = replies.json("Status");
     for (int i = 0; i < repairs.size(); i++) {
       if (!repairs.get(i).equals(Repairs.getDefaultInstance())) {
         json.get(i).getAsJsonObject().add("Repairs", Printer.json(repairs.get(i)));
+      }
+      if (diagnosis.getCausesCount() > 0) {
+        json.get(i).getAsJsonObject().add("Diagnosis", Printer.json(diagnosis));
       }
     }
     return json;
