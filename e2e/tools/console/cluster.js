@@ -66,9 +66,9 @@ export async function up(t, spec = null, options = []) {
 }
 
 /** Runs one member without an operator, and `kvorum console --actions` for it. */
-export async function alone(t, options) {
+export async function alone(t, options, environment = []) {
   const { folder, start } = await workspace(t);
-  start(STORE, ['--data-dir', join(folder, 'data'), ...options]);
+  start('env', [...environment, STORE, '--data-dir', join(folder, 'data'), ...options]);
   const call = gateway('http://127.0.0.1:2379');
   await holds(() => call('kv/range', { key: base64('a') }).catch(() => false), 'the member serves', STARTUP, 200);
   return { call, address: await serve(start, UP.replace(/up$/, 'console'), ['--actions']) };

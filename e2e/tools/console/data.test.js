@@ -231,6 +231,44 @@ test('kvorum up with mTLS and authentication', { timeout: 400_000 }, async (t) =
     assert.equal((await get('shop/text')).value, base64('\n\ufeffü \t\n'));
   });
 
+  await t.test('deleted keys are found and restored, but that of an ended lease only on request', async () => {
+    await call('lease/grant', { ID: 253, TTL: 900 });
+    await put('shop/gone/lock', 'held', 253);
+    await call('lease/grant', { ID: 252, TTL: 900 });
+    await put('shop/gone/leased', 'alive', 252);
+    await put('shop/gone/raced', 'old');
+    await call('lease/revoke', { ID: 253 });
+    await call('kv/deleterange', { key: base64('shop/gone/'), range_end: base64('shop/gone0') });
+    await go('/keys?prefix=bank/&deleted=1');
+    await says(page, 'the store refuses this for your user');
+    await go('/keys?prefix=shop/gone/');
+    await page.getByRole('link', { name: 'Look for deletions' }).click();
+    const restore = async (name, text) => {
+      await page.getByRole('table', { name: 'Deleted keys' }).getByRole('link', { name }).click();
+      await value.filter({ hasText: text }).waitFor();
+      await press('Restore this value…');
+    };
+    await restore('shop/gone/raced', 'old');
+    await put('shop/gone/raced', 'new');
+    await press('Save');
+    await says(dialog, 'the key already exists');
+    await press('Cancel');
+    await restore('shop/gone/leased', 'alive');
+    await press('Save');
+    await closed();
+    assert.equal((await get('shop/gone/leased')).lease, '252');
+    await call('lease/revoke', { ID: 252 });
+    await restore('shop/gone/lock', 'held');
+    await press('Save');
+    await says(dialog, 'lease not found');
+    assert.equal(await get('shop/gone/lock'), undefined);
+    await dialog.getByLabel('Restore it without a lease').check();
+    await press('Save');
+    await closed();
+    const lock = await get('shop/gone/lock');
+    assert.deepEqual([lock.value, lock.lease], [base64('held'), undefined]);
+  });
+
   await t.test('the graphs show the member’s metrics', async () => {
     await go('/graphs');
     await page.getByRole('region', { name: 'Watchers and leases' }).filter({ hasText: /Leases\s*1$/m }).waitFor();
@@ -243,7 +281,7 @@ test('kvorum up with mTLS and authentication', { timeout: 400_000 }, async (t) =
 });
 
 test('kvorum console on a member that is full', { timeout: 280_000 }, async (t) => {
-  const { call, address } = await alone(t, ['--quota-backend-bytes=4194304', '--warning-unary-request-duration=1ns']);
+  const { call, address } = await alone(t, ['--quota-backend-bytes=4194304', '--warning-unary-request-duration=1ns'], ['KVORUM_FAIL_POINT=raft.log.before-sync:60ms']);
   const { page, go, press, closed, open, put, get } = await enter(t, address, call);
   await put('config/a', 'small');
   await call('kvorum/quota/set', { quota: { prefix: base64('config/'), max_keys: 1 } });
@@ -275,6 +313,16 @@ test('kvorum console on a member that is full', { timeout: 280_000 }, async (t) 
       60_000,
       200,
     );
+  });
+
+  await t.test('a slow disk is named and drawn', async () => {
+    const whileWriting = (name, hasText) =>
+      holds(async () => (await call('kv/deleterange', { key: base64('none') })) && page.getByRole('region', { name }).filter({ hasText }).count(), name, 60_000, 200);
+    await go('');
+    await whileWriting('Causes of slowness', /The WAL fsyncs of default take \d+ ms\.\s*Give it a faster/);
+    await go('/graphs');
+    await whileWriting('Slowest disk and link', /WAL fsync p99\s*\d{2,} ms/);
+    await whileWriting('Most paused member', /Garbage collection\s*[\d.]+%/);
   });
 
   await t.test('a key is deleted and the alarm is disarmed', async () => {

@@ -258,13 +258,13 @@ test('the graphs are drawn, and show the values under the mouse', async (t) => {
   const { page } = await open(t, '#/shop/orders/graphs');
   const keys = page.getByRole('region', { name: 'Keys' });
   await keys.filter({ hasText: '1,359' }).waitFor();
-  await holds(async () => (await page.locator('canvas').count()) === 6, 'six charts');
+  await holds(async () => (await page.locator('canvas').count()) === 8, 'eight charts');
   await keys.locator('.u-over').hover();
   await keys.filter({ hasText: /1,1[78]\d/ }).waitFor();
 });
 
 const EVERYWHERE = ['#/', '#/shop/orders', '#/shop/sessions', '#/shop/carts', '#/shop/orders/keys?prefix=%2Fconfig&key=L2NvbmZpZy9mZWF0dXJlcw', '#/shop/none',
-  ...['graphs', 'load', 'usage', 'leases', 'services', 'keys?key=L2NvbmZpZy9jdXJyZW5jeQ&from=2'].map((tab) => `#/shop/orders/${tab}`)];
+  ...['graphs', 'load', 'usage', 'leases', 'services', 'keys?key=L2NvbmZpZy9jdXJyZW5jeQ&from=2&deleted=1'].map((tab) => `#/shop/orders/${tab}`)];
 const axe = await readFile(new URL('node_modules/axe-core/axe.min.js', import.meta.url), 'utf8');
 
 for (const [colorScheme, width] of [['light', 1120], ['dark', 360]]) {
@@ -299,7 +299,7 @@ test('everything is reached by Tab, in sight, and nothing holds the focus', asyn
     );
   }
   assert.deepEqual(reached, [
-    'Skip to the content', 'Kvorum', 'Clusters', 'Status', 'Graphs', 'Load', 'Usage', 'Keys', 'Leases', 'Services', 'prefix', 'Watch', '/config/currency', '/config/features', '/config/greeting', 'Refresh',
+    'Skip to the content', 'Kvorum', 'Clusters', 'Status', 'Graphs', 'Load', 'Usage', 'Keys', 'Leases', 'Services', 'prefix', 'Watch', 'Deleted keys', '/config/currency', '/config/features', '/config/greeting', 'Refresh',
     'Close', 'Value', 'Show the raw value', 'Download', '3', 'body',
   ]);
 });
@@ -310,7 +310,7 @@ test('numbers, times and JSON are written as people read them', async (t) => {
     const [words, bytes, feed, route, health] = await Promise.all(['words', 'bytes', 'feed', 'route', 'health'].map((name) => import(`/console/${name}.js`)));
     const now = Date.parse('2026-12-24T12:00:00Z');
     const events = new feed.Events();
-    const keys = { page: 'keys', namespace: 'a', name: 'b', prefix: '/x&y=%+ü', after: '', key: 'L2E', revision: '7', from: '', id: '' };
+    const keys = { page: 'keys', namespace: 'a', name: 'b', prefix: '/x&y=%+ü', after: '', key: 'L2E', revision: '7', from: '', id: '', deleted: '1' };
     return {
       bytes: [0, 1023, 1024, 1536, 412 << 20, 5e13].map(words.bytes),
       count: words.count('12345678901234567890'),

@@ -24,6 +24,10 @@ function graphs() {
   const point = (_, index) => ({
     time: now - 10 * (359 - index),
     ...Object.fromEntries(fields.map((field) => [field, index === 50 ? null : 1000 + index])),
+    fsyncP99Seconds: 0.004,
+    roundTripP99Seconds: 0.001,
+    throttledShare: null,
+    gcShare: 0.02,
     readMeanSeconds: null,
     readP99Seconds: null,
     writeMeanSeconds: 0.002,
@@ -50,6 +54,8 @@ export function reports() {
   return {
     access: () => ({ login: false, edit: false, disarm: false }),
     graphs,
+    diagnosis: () => [{ finding: `The client ${HTML} causes 90% of the load.`, advice: 'See its requests with kvorum top.' }],
+    deleted: () => ({ items: [{ key: text(HTML), revision: '7' }], more: true, compacted: false }),
     usage,
     load,
     quotas: () => ({ items: [{ prefix: text('/registry/events/'), maxBytes: 8 * MIB, maxKeys: 0, size: size(9000, 8 * MIB) }] }),

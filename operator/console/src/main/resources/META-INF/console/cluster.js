@@ -4,6 +4,7 @@ import { alarms } from './alarms.js';
 import { backups, certificates, conditions, events } from './records.js';
 import { differences, ringOf, summary, verdict } from './health.js';
 import { bytes, count, plural, sentence, spaced, span } from './words.js';
+import { Query } from './query.js';
 import { resource } from './route.js';
 import { Tasks } from './tasks.js';
 
@@ -16,6 +17,7 @@ export class ClusterPage {
   #route;
   #feed;
   #tasks;
+  #diagnosis;
   #cluster = null;
   #seen = []; // The changes since the page was opened, newest first.
   #every = false;
@@ -24,6 +26,7 @@ export class ClusterPage {
     this.#app = app;
     this.#route = route;
     this.#tasks = new Tasks(app, resource(route));
+    this.#diagnosis = new Query(app, `${resource(route)}/diagnosis`, {}, { every: 5000 });
     this.#begin();
   }
 
@@ -44,6 +47,7 @@ export class ClusterPage {
 
   close() {
     this.#feed.close();
+    this.#diagnosis.close();
   }
 
   get live() {
@@ -69,6 +73,7 @@ export class ClusterPage {
     return html`${connection(this.#feed)}
       ${head(this.#route, tone, ring(tone, ringOf(cluster)), state)}
       ${alarms(this.#app, this.#route, cluster)}
+      ${slow(this.#diagnosis.data ?? [])}
       ${this.#tasks.view(cluster)}
       <div class="columns">
         ${managed ? operator(cluster) : nothing}
@@ -98,6 +103,11 @@ export class ClusterPage {
       <ol class="log" tabindex="0" aria-labelledby="seen">${this.#seen.map(line)}</ol>
     </section>`;
   }
+}
+
+function slow(causes) {
+  const cause = ({ finding, advice }) => html`<div><dt>${foreign(finding)}</dt><dd>${foreign(advice)}</dd></div>`;
+  return causes.length ? html`<section aria-labelledby="slow" class="wrong"><h2 id="slow">Causes of slowness</h2><dl>${causes.map(cause)}</dl></section>` : nothing;
 }
 
 /** Shows the operator's current action, or why it is waiting. */

@@ -83,17 +83,19 @@ export function create(app, path, prefix, done) {
 export function edit(app, path, key, shown, revision, done) {
   const field = new ValueField(app, bytesOf(shown.value));
   const restores = shown.modRevision !== revision;
+  const lease = revision === '0' ? shown.lease : null;
   Dialog.change(app, {
     title: restores ? `Restore revision ${count(shown.modRevision)}` : 'Edit key',
     button: 'Save',
     wide: true,
     body: (error) => html`<p class="key">${foreign(line(content(key)))}</p>
       <p class="muted">${revision === '0'
-        ? 'The key is created again, without a lease.'
+        ? `The key is created again, ${lease ? `with its lease ${lease}. That fails if the lease has ended` : 'without a lease'}.`
         : `The value is saved only if the key is still at revision ${count(revision)}. The key keeps its lease, if it has one.`}</p>
+      ${lease ? html`<label class="check"><input type="checkbox" name="forever"> Restore it without a lease. It never expires, so a lock would stay held.</label>` : nothing}
       ${kubernetes(shown)}${field.view()}
       ${error?.status === 409 ? html`<p class="former">Copy your value, cancel, and look at the key’s history before you edit it again.</p>` : nothing}`,
-    send: () => app.api.post(`${path}/put`, { key, value: base64url(field.bytes), revision }),
+    send: (given) => app.api.post(`${path}/put`, { key, value: base64url(field.bytes), revision, ...(lease && !given.has('forever') ? { lease } : {}) }),
     done,
   });
 }

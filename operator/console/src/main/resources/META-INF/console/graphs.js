@@ -11,6 +11,7 @@ const SPANS = { 3600: 'Last hour', 900: 'Last 15 minutes', 300: 'Last 5 minutes'
 /** A history that has just begun is drawn over this many seconds. */
 const SHORTEST = 120;
 
+const percent = (share) => `${amount(100 * share)}%`;
 const size = (value) => bytes(Math.round(value));
 
 /** A series is its label, its field in a point, the name of its colour, and whether it is dashed. */
@@ -27,6 +28,8 @@ const GRAPHS = [
       ['Write mean', 'writeMeanSeconds', 'warn', true],
     ],
   },
+  { title: 'Slowest disk and link', format: duration, dots: true, series: [['WAL fsync p99', 'fsyncP99Seconds', 'accent'], ['Peer round trip p99', 'roundTripP99Seconds', 'warn']] },
+  { title: 'Most paused member', format: percent, series: [['CPU throttling', 'throttledShare', 'accent'], ['Garbage collection', 'gcShare', 'warn']] },
   { title: 'Database size', format: size, binary: true, series: [['Total', 'databaseBytes', 'accent'], ['In use', 'inUseBytes', 'warn', true]] },
   { title: 'Keys', format: amount, whole: true, series: [['Keys', 'keys', 'accent']] },
   { title: 'Client traffic per second', format: size, binary: true, series: [['Sent', 'sentBytes', 'accent'], ['Received', 'receivedBytes', 'warn']] },

@@ -47,7 +47,7 @@ export class KeysPage {
   go(route) {
     const before = this.#route;
     this.#route = route;
-    if (before.prefix !== route.prefix || before.after !== route.after) {
+    if (before.prefix !== route.prefix || before.after !== route.after || before.deleted !== route.deleted) {
       this.#read(route);
       if (this.#beside instanceof Changes) {
         this.#turn(null);
@@ -80,17 +80,17 @@ export class KeysPage {
     });
   }
 
-  async #read({ prefix, after }) {
+  async #read({ prefix, after, deleted }) {
     this.#reading?.abort();
     const reading = (this.#reading = new AbortController());
     let list;
     try {
-      list = await this.#app.api.get(`${this.#path}/keys`, { prefix: base64url(typed(prefix)), after, limit: PAGE }, reading.signal);
+      list = await this.#app.api.get(`${this.#path}/${deleted ? 'deleted' : 'keys'}`, { prefix: base64url(typed(prefix)), after, limit: PAGE }, reading.signal);
     } catch (error) {
       list = { error };
     }
     if (reading === this.#reading && !reading.signal.aborted) {
-      this.#list = list;
+      this.#list = { ...list, deleted };
       this.#app.changed();
     }
   }
@@ -132,6 +132,7 @@ export class KeysPage {
       <input id="prefix" name="prefix" type="search" autocomplete="off" autocapitalize="none" spellcheck="false" placeholder="all"
         .value=${this.#route.prefix} @input=${type}>
       <button type="button" @click=${() => this.#watch()}>Watch</button>
+      <button type="button" @click=${() => (location.hash = address({ ...this.#route, after: '', deleted: this.#route.deleted ? '' : '1' }))}>${this.#route.deleted ? 'Existing keys' : 'Deleted keys'}</button>
       ${this.#app.account.may.edit ? html`<button type="button" @click=${() => this.#create()}>New key…</button>` : nothing}
     </form>`;
   }
@@ -143,9 +144,12 @@ export class KeysPage {
       return waiting;
     }
     const there = (change) => address({ ...this.#route, revision: '', from: '', ...change });
+    if (this.#list.deleted) {
+      return this.#deletions(there);
+    }
     if (!items.length && !after) {
       return prefix
-        ? notice('rest', 'No such key', html`No key begins with ${foreign(prefix)}.`)
+        ? notice('rest', 'No such key', html`No key begins with ${foreign(prefix)}. <a href=${there({ deleted: '1' })}>Look for deletions</a>`)
         : notice('rest', 'The store is empty', html`Write a key with <code>etcdctl put hello world</code>.`);
     }
     const link = (item) => {
@@ -168,6 +172,17 @@ export class KeysPage {
         ${after ? html`<a href=${there({ after: '' })}>First keys</a>` : nothing}
         ${more ? html`<a href=${there({ after: base64url(bytesOf(items.at(-1).key)) })}>Next ${PAGE}</a>` : nothing}
       </nav>`;
+  }
+
+  /** Each deletion leads to the key's last value. */
+  #deletions(there) {
+    const { items, more, compacted } = this.#list;
+    const link = ({ key, revision }) => html`<a href=${there({ key: base64url(bytesOf(key)), revision: String(BigInt(revision) - 1n) })}>${foreign(line(key))}</a>`;
+    const columns = [{ title: 'Key', cell: link }, { title: 'Deleted at revision', number: true, cell: ({ revision }) => count(revision) }];
+    const earlier = more ? 'Earlier deletions are not shown. Type a longer prefix, or run kvorum history.' : compacted ? 'Earlier revisions have been compacted.' : 'This is the whole history.';
+    return items.length
+      ? html`${table('Deleted keys', columns, items)}<p class="hint">${earlier} A key may exist again. To restore a whole prefix, run <code>kvorum undo</code>.</p>`
+      : notice('rest', 'No deletion was found', earlier);
   }
 
   #hint() {

@@ -1,9 +1,9 @@
 /**
  * Converts between routes and the fragment of the URL:
- * `#/`, `#/NAMESPACE/CLUSTER`, `#/NAMESPACE/CLUSTER/TAB?prefix=&after=&key=&revision=&from=&id=`.
+ * `#/`, `#/NAMESPACE/CLUSTER`, `#/NAMESPACE/CLUSTER/TAB?prefix=&after=&key=&revision=&from=&id=&deleted=`.
  * A prefix is kept as it was typed. Keys are in base64url, as the server expects them.
  */
-const QUERY = ['prefix', 'after', 'key', 'revision', 'from', 'id'];
+const QUERY = ['prefix', 'after', 'key', 'revision', 'from', 'id', 'deleted'];
 const REVISIONS = ['revision', 'from'];
 
 /** The pages of a cluster, with their titles. */

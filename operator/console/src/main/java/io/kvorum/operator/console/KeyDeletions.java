@@ -1,62 +1,72 @@
 package io.kvorum.operator.console;
 
-import com.google.protobuf.ByteString;
 import io.kvorum.client.BlockingWatch;
 import io.kvorum.client.WatchEnd;
-import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.protocol.mvccpb.Event;
+import io.kvorum.protocol.mvccpb.KeyValue;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeSet;
-import java.util.function.Function;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongFunction;
+import java.util.function.LongSupplier;
 
 /**
- * The revisions at which a key was deleted.
+ * The most recent deletions of a key or a range, which only a watch reveals. A watch reads forward,
+ * so each pass begins eight times as far back. A long history thus cannot hide recent deletions.
  *
- * @param revisions the most recent deletions
+ * @param found the keys with the revisions of their deletions, oldest first
  * @param compacted whether earlier deletions may have been compacted
+ * @param more whether the search ended at a limit
  */
-record KeyDeletions(NavigableSet<Long> revisions, boolean compacted) {
-  private static final int REVISIONS_MAX = 1_000;
+record KeyDeletions(List<KeyValue> found, boolean compacted, boolean more) {
+  private static final int FOUND_MAX = 200;
+  private static final long FIRST_REVISIONS = 10_000;
+  private static final Duration SEARCH_MAX = Duration.ofSeconds(5);
 
   /** A member ignores progress requests until the watch has caught up, so they are repeated. */
   private static final Duration PROGRESS_INTERVAL = Duration.ofMillis(100);
 
-  /** After this many responses or timeouts, the result so far is returned. */
-  private static final int POLLS_MAX = 30;
-
-  /** The watch is restarted if a compaction overtakes it. */
-  private static final int ATTEMPTS_MAX = 3;
-
-  /** Finds the deletions with a watch that filters out puts. */
-  static KeyDeletions read(
-      Function<WatchCreateRequest, BlockingWatch> watches, ByteString key, long until) {
-    TreeSet<Long> found = new TreeSet<>();
-    long from = 1;
-    for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      WatchCreateRequest request =
-          WatchCreateRequest.newBuilder()
-              .setKey(key)
-              .setStartRevision(from)
-              .addFilters(WatchCreateRequest.FilterType.NOPUT)
-              .build();
-      try (BlockingWatch watch = watches.apply(request)) {
-        long compacted = collect(watch, until, found);
-        if (compacted == 0) {
-          break;
-        }
-        from = compacted;
-      }
-    }
-    return new KeyDeletions(found, from > 1);
+  NavigableSet<Long> revisions() {
+    return new TreeSet<>(found.stream().map(KeyValue::getModRevision).toList());
   }
 
-  /** Returns the compaction revision if a compaction cancelled the watch, and otherwise 0. */
-  private static long collect(BlockingWatch watch, long until, TreeSet<Long> found) {
+  /** Searches up to a revision. The function starts a watch for deletions at a revision. */
+  static KeyDeletions read(LongFunction<BlockingWatch> watches, long until, LongSupplier nanoTime) {
+    long deadline = nanoTime.getAsLong() + SEARCH_MAX.toNanos();
+    BooleanSupplier inTime = () -> nanoTime.getAsLong() - deadline < 0;
+    List<KeyValue> known = List.of();
+    long oldest = 1;
+    for (long span = FIRST_REVISIONS; inTime.getAsBoolean(); span = Math.min(until, 8 * span)) {
+      long from = Math.max(oldest, until - span);
+      try (BlockingWatch watch = watches.apply(from)) {
+        Pass pass = collect(watch, until, inTime);
+        if (pass.compactRevision > 0) {
+          oldest = pass.compactRevision;
+        } else if (inTime.getAsBoolean()) {
+          known = pass.found;
+          if (from == oldest || pass.full) {
+            return new KeyDeletions(known, oldest > 1, pass.full);
+          }
+        }
+      }
+    }
+    return new KeyDeletions(known, false, true);
+  }
+
+  private record Pass(List<KeyValue> found, boolean full, long compactRevision) {}
+
+  private static Pass collect(BlockingWatch watch, long until, BooleanSupplier inTime) {
+    List<KeyValue> found = new ArrayList<>();
+    long bytes = 0;
+    boolean full = false;
+    boolean done = false;
     watch.requestProgress();
-    for (int round = 0; round < POLLS_MAX; round++) {
+    while (!done && inTime.getAsBoolean()) {
       Optional<WatchResponse> next = watch.next(PROGRESS_INTERVAL);
       if (next.isEmpty()) {
         watch.requestProgress();
@@ -64,21 +74,22 @@ record KeyDeletions(NavigableSet<Long> revisions, boolean compacted) {
       }
       WatchResponse response = next.get();
       if (response.getCompactRevision() > 0) {
-        return response.getCompactRevision();
+        return new Pass(List.of(), false, response.getCompactRevision());
       }
       if (response.getCanceled()) {
         throw WatchEnd.of(response).asRuntimeException();
       }
+      done = response.getEventsCount() == 0 && response.getHeader().getRevision() >= until;
       for (Event event : response.getEventsList()) {
-        found.add(event.getKv().getModRevision());
-      }
-      while (found.size() > REVISIONS_MAX) {
-        found.pollFirst();
-      }
-      if (response.getEventsCount() == 0 && response.getHeader().getRevision() >= until) {
-        return 0;
+        done = event.getKv().getModRevision() > until;
+        found.add(event.getKv());
+        bytes += event.getKv().getKey().size();
+        while (found.size() > FOUND_MAX || bytes > StoreSession.RESPONSE_BYTES) {
+          bytes -= found.removeFirst().getKey().size();
+          full = true;
+        }
       }
     }
-    return 0;
+    return new Pass(found, full, 0);
   }
 }

@@ -44,6 +44,7 @@ final class KeyHistory {
   private Responses.History read() {
     RangeResponse newest = reads.at(0);
     long revision = generation(KeyReader.first(newest), newest.getHeader().getRevision());
+    boolean more = false;
     if (items.size() < limit && revision > 0 && !compacted) {
       KeyDeletions deletions = reads.deletions(newest.getHeader().getRevision());
       Long deleted = deletions.revisions().floor(revision);
@@ -52,9 +53,10 @@ final class KeyHistory {
         revision = items.size() < limit ? generation(before(deleted), deleted - 1) : deleted - 1;
         deleted = deletions.revisions().floor(revision);
       }
+      more = deletions.more() && !compacted;
       compacted |= deleted == null && deletions.compacted();
     }
-    return new Responses.History(items, items.size() == limit, compacted);
+    return new Responses.History(items, more || items.size() == limit, compacted);
   }
 
   /**

@@ -6,6 +6,7 @@ import io.kvorum.client.Calls;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
+import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import java.net.HttpURLConnection;
 import java.util.List;
@@ -88,10 +89,26 @@ final class KeyReader {
 
           @Override
           public KeyDeletions deletions(long until) {
-            return KeyDeletions.read(store::follow, key, until);
+            return search(WatchCreateRequest.newBuilder().setKey(key), until);
           }
         },
         limit);
+  }
+
+  /** Returns the most recent deletions below a prefix, newest first. */
+  Responses.History deleted(ByteString prefix) {
+    RangeRequest.Builder keys = pageRequest(prefix, ByteString.EMPTY, 1).setKeysOnly(true);
+    long until = range(keys, StoreSession.RESPONSE_BYTES).getHeader().getRevision();
+    var all = WatchCreateRequest.newBuilder().setKey(keys.getKey()).setRangeEnd(keys.getRangeEnd());
+    KeyDeletions deletions = search(all, until);
+    var items = deletions.found().reversed().stream().map(KeyValues::delete).toList();
+    return new Responses.History(items, deletions.more(), deletions.compacted());
+  }
+
+  private KeyDeletions search(WatchCreateRequest.Builder keys, long until) {
+    keys.setFragment(true).addFilters(WatchCreateRequest.FilterType.NOPUT);
+    return KeyDeletions.read(
+        from -> store.follow(keys.setStartRevision(from).build()), until, System::nanoTime);
   }
 
   static Optional<KeyValue> first(RangeResponse found) {

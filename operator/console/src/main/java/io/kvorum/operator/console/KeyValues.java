@@ -105,14 +105,16 @@ final class KeyValues {
         Long.toString(revision), "delete", null, null, false, null, false, null);
   }
 
+  static Responses.Change delete(KeyValue pair) {
+    String at = Long.toString(pair.getModRevision());
+    return new Responses.Change(at, "delete", bytes(pair.getKey()), null, false, null, false, null);
+  }
+
   /** Converts a watch event. */
   static Responses.Change change(Event event) {
     KeyValue pair = event.getKv();
     Responses.Bytes key = bytes(pair.getKey());
-    return event.getType() == Event.EventType.PUT
-        ? change("put", key, pair)
-        : new Responses.Change(
-            Long.toString(pair.getModRevision()), "delete", key, null, false, null, false, null);
+    return event.getType() == Event.EventType.PUT ? change("put", key, pair) : delete(pair);
   }
 
   private static Responses.Change change(String type, Responses.Bytes key, KeyValue pair) {

@@ -12,8 +12,11 @@ import java.util.TreeMap;
  * @param totals the counters, which only grow while the member runs
  * @param gauges the current values
  */
-record MemberMetrics(Totals totals, Map<Gauge, Double> gauges) {
+record MemberMetrics(
+    Totals totals, Map<Gauge, Double> gauges, Latencies fsyncs, Latencies roundTrips) {
   private static final String DURATION = "etcd_server_request_duration_seconds";
+  private static final String FSYNC = "etcd_disk_wal_fsync_duration_seconds";
+  private static final String ROUND_TRIP = "etcd_network_peer_round_trip_time_seconds";
 
   /** The gauges, with their metric names. */
   enum Gauge {
@@ -22,6 +25,8 @@ record MemberMetrics(Totals totals, Map<Gauge, Double> gauges) {
     KEYS("etcd_debugging_mvcc_keys_total"),
     LEASES("kvorum_leases"),
     WATCHERS("etcd_debugging_mvcc_watcher_total"),
+    THROTTLED("kvorum_cpu_throttled_ratio"),
+    GC("kvorum_gc_pause_ratio"),
     START_SECONDS("process_start_time_seconds");
 
     private final String metric;
@@ -98,6 +103,8 @@ record MemberMetrics(Totals totals, Map<Gauge, Double> gauges) {
     Map<String, Double> plain = new HashMap<>();
     Latencies reads = Latencies.NONE;
     Latencies writes = Latencies.NONE;
+    Latencies fsyncs = Latencies.NONE;
+    Latencies roundTrips = Latencies.NONE;
     double errors = 0;
     for (String line : text.lines().toList()) {
       if (line.startsWith(DURATION)) {
@@ -107,6 +114,10 @@ record MemberMetrics(Totals totals, Map<Gauge, Double> gauges) {
               writes = writes.plus(latencies(line), 1);
           default -> {}
         }
+      } else if (line.startsWith(FSYNC)) {
+        fsyncs = fsyncs.plus(latencies(line), 1);
+      } else if (line.startsWith(ROUND_TRIP)) {
+        roundTrips = roundTrips.plus(latencies(line), 1);
       } else if (line.startsWith("grpc_server_handled_total{")) {
         boolean failed =
             label(line, "grpc_service").equals("etcdserverpb.KV")
@@ -127,7 +138,9 @@ record MemberMetrics(Totals totals, Map<Gauge, Double> gauges) {
             errors,
             plain.getOrDefault("etcd_network_client_grpc_received_bytes_total", 0.0),
             plain.getOrDefault("etcd_network_client_grpc_sent_bytes_total", 0.0)),
-        Map.copyOf(gauges));
+        Map.copyOf(gauges),
+        fsyncs,
+        roundTrips);
   }
 
   /** Returns the growth since an earlier reading, or empty if the member restarted in between. */
@@ -149,10 +162,10 @@ record MemberMetrics(Totals totals, Map<Gauge, Double> gauges) {
 
   private static Latencies latencies(String line) {
     NavigableMap<Double, Double> bucket = new TreeMap<>();
-    if (line.startsWith(DURATION + "_bucket")) {
+    if (line.contains("_bucket{")) {
       bucket.put(number(label(line, "le")), value(line));
     }
-    return new Latencies(bucket, line.startsWith(DURATION + "_sum") ? value(line) : 0);
+    return new Latencies(bucket, line.contains("_seconds_sum") ? value(line) : 0);
   }
 
   /** The labels that are read here have fixed values without escapes. */

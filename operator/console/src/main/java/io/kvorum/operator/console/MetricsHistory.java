@@ -1,6 +1,7 @@
 package io.kvorum.operator.console;
 
 import io.kvorum.operator.console.MemberMetrics.Gauge;
+import io.kvorum.operator.console.MemberMetrics.Latencies;
 import io.kvorum.operator.console.MemberMetrics.Totals;
 import java.time.Duration;
 import java.time.Instant;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.DoubleStream;
 
 /** The last hour of one cluster's metrics, in at most 360 points. Thread-safe. */
@@ -51,6 +53,10 @@ final class MetricsHistory {
       Double inUseBytes,
       Double keys,
       Double leases,
+      Double fsyncP99Seconds,
+      Double roundTripP99Seconds,
+      Double throttledShare,
+      Double gcShare,
       Double watchers) {}
 
   /**
@@ -87,6 +93,10 @@ final class MetricsHistory {
             largest(members, Gauge.IN_USE_BYTES),
             largest(members, Gauge.KEYS),
             largest(members, Gauge.LEASES),
+            slowest(members, MemberMetrics::fsyncs),
+            slowest(members, MemberMetrics::roundTrips),
+            largest(members, Gauge.THROTTLED),
+            largest(members, Gauge.GC),
             members.isEmpty() ? null : known(values(members, Gauge.WATCHERS).sum())));
     while (points.size() > POINTS_MAX) {
       points.removeFirst();
@@ -103,6 +113,16 @@ final class MetricsHistory {
         INTERVAL.toSeconds(),
         problems,
         points.stream().filter(point -> point.time() >= oldest).toList());
+  }
+
+  /** Returns the highest p99 of any member since the previous reading. */
+  private Double slowest(Map<String, MemberMetrics> now, Function<MemberMetrics, Latencies> of) {
+    return now.keySet().stream()
+        .filter(m -> previous.containsKey(m) && now.get(m).since(previous.get(m)).isPresent())
+        .map(m -> of.apply(now.get(m)).plus(of.apply(previous.get(m)), -1).quantileSeconds(P99))
+        .filter(Double::isFinite)
+        .max(Double::compare)
+        .orElse(null);
   }
 
   private static Double largest(Map<String, MemberMetrics> members, Gauge gauge) {

@@ -48,7 +48,8 @@ final class StoreChanges {
    * Creates a key, or replaces its value and keeps its lease.
    *
    * @param body has {@code key} and {@code value} in base64url, and {@code revision}: the key's mod
-   *     revision as the caller saw it, or 0 if the key must not exist
+   *     revision as the caller saw it, or 0 if the key must not exist. A new key may have a {@code
+   *     lease}.
    */
   Changed put(JsonNode body) {
     ByteString key = key(body);
@@ -57,6 +58,7 @@ final class StoreChanges {
         PutRequest.newBuilder()
             .setKey(key)
             .setValue(bytes(body, "value"))
+            .setLease(ApiRequest.id("lease", body.path("lease").asText("0")))
             .setIgnoreLease(revision != 0);
     return ifUnchanged(
         key,

@@ -11,6 +11,7 @@ import io.kvorum.protocol.etcdserverpb.AuthGrpc;
 import io.kvorum.protocol.etcdserverpb.AuthenticateRequest;
 import java.net.HttpURLConnection;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -43,6 +44,7 @@ final class StoreGate {
   private final ClusterQueries queries;
   private final StoreConnections connections;
   private final ConsoleServer.Options options;
+  private final DiagnosisReader diagnoses = new DiagnosisReader();
   private final Semaphore requests = new Semaphore(CONCURRENT_REQUESTS_MAX, true);
 
   /**
@@ -75,6 +77,15 @@ final class StoreGate {
             && connections.state(ref).authEnabled().orElse(false),
         options.actions() && authorizer.may(caller, ConsolePermission.EDIT, ref),
         options.actions() && authorizer.may(caller, ConsolePermission.DISARM, ref));
+  }
+
+  /** Every viewer gets the diagnosis, but a client's name needs the permission KEYS. */
+  List<DiagnosisReader.Cause> diagnose(Caller caller, ApiRequest request) {
+    ClusterRef ref = request.cluster();
+    KvorumCluster cluster = queries.find(caller, ConsolePermission.VIEW, ref);
+    boolean names =
+        authorizer.may(caller, ConsolePermission.KEYS, ref) && request.storeToken().isEmpty();
+    return diagnoses.read(ref, new StoreSession(connections, cluster, Optional.empty()), names);
   }
 
   /** Exchanges a store user's password for a token. The console keeps neither. */

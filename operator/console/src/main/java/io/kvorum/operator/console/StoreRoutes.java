@@ -25,6 +25,8 @@ final class StoreRoutes {
   Map<String, RequestDispatcher.Handler> reads() {
     Map<String, RequestDispatcher.Handler> routes = new HashMap<>();
     routes.put("access", (caller, request) -> Json.text(gate.access(caller, request.cluster())));
+    routes.put("diagnosis", (caller, request) -> Json.text(gate.diagnose(caller, request)));
+    routes.put("deleted", read((store, ask) -> new KeyReader(store).deleted(ask.bytes("prefix"))));
     routes.put("keys", read(StoreRoutes::page));
     routes.put("key", read(StoreRoutes::pair));
     routes.put("history", read(StoreRoutes::history));

@@ -5,8 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ByteString;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.stub.ServerCalls;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
+import io.kvorum.protocol.v1.LoadGrpc;
+import io.kvorum.protocol.v1.TopResponse;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
@@ -223,6 +227,7 @@ class ConsoleServerTest {
               "usage",
               "quotas",
               "load",
+              "deleted",
               "leases",
               "lease?id=1",
               "services?prefix=YQ")) {
@@ -496,6 +501,37 @@ class ConsoleServerTest {
         assertThat(status(path, "ann", "")).isEqualTo(501);
       }
       assertThat(status("graphs", "ann", "")).as("without VIEW").isEqualTo(403);
+    }
+  }
+
+  @Test
+  void aViewerGetsTheDiagnosisWithoutTheNamesOfClients() throws Exception {
+    authorizer.give("ann", shop, ConsolePermission.VIEW, ConsolePermission.KEYS);
+    authorizer.give("ben", shop, ConsolePermission.VIEW, ConsolePermission.LOG_IN);
+    var top = TopResponse.newBuilder();
+    top.getDiagnosisBuilder()
+        .addCausesBuilder()
+        .setKind("client")
+        .addNames("batch")
+        .setValue(0.9)
+        .setFinding("batch");
+    var load =
+        ServerServiceDefinition.builder(LoadGrpc.SERVICE_NAME)
+            .addMethod(
+                LoadGrpc.getTopMethod(),
+                ServerCalls.asyncUnaryCall(
+                    (_, answer) -> {
+                      answer.onNext(top.build());
+                      answer.onCompleted();
+                    }));
+    try (FakeMember member = new FakeMember(true, List.of(load.build()))) {
+      source.members = List.of(member.endpoint());
+      serve(false, false);
+
+      String path = "clusters/shop/kv/diagnosis";
+      assertThat(get(path, "ann-token").body()).contains("batch");
+      assertThat(get(path, "ben-token").body()).contains("90%").doesNotContain("batch");
+      assertThat(get(path, "eve-token").statusCode()).isEqualTo(403);
     }
   }
 

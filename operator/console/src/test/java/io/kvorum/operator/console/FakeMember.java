@@ -50,6 +50,10 @@ final class FakeMember implements AutoCloseable {
   private final Server server;
 
   FakeMember(boolean auth) throws IOException {
+    this(auth, List.of());
+  }
+
+  FakeMember(boolean auth, List<ServerServiceDefinition> further) throws IOException {
     this.auth = auth;
     ServerServiceDefinition.Builder kv = ServerServiceDefinition.builder(KVGrpc.SERVICE_NAME);
     add(kv, KVGrpc.getRangeMethod(), RangeResponse.getDefaultInstance());
@@ -59,6 +63,7 @@ final class FakeMember implements AutoCloseable {
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 InsecureServerCredentials.create())
             .addService(kv.build())
+            .addServices(further)
             .addService(
                 only(
                     MaintenanceGrpc.getStatusMethod(),

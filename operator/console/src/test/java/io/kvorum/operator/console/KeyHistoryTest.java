@@ -66,7 +66,10 @@ class KeyHistoryTest {
                   found.add(revision);
                 }
               });
-      return new KeyDeletions(found, compacted > 0);
+      return new KeyDeletions(
+          found.stream().map(at -> KeyValue.newBuilder().setModRevision(at).build()).toList(),
+          compacted > 0,
+          false);
     }
   }
 

@@ -27,6 +27,10 @@ class MetricsHistoryTest {
         etcd_server_request_duration_seconds_sum{success="true",type="Put"} ALLe-3
         etcd_server_request_duration_seconds_count{success="true",type="Put"} ALL
         etcd_server_request_duration_seconds_bucket{success="true",type="Alarm",le="+Inf"} ALL
+        etcd_disk_wal_fsync_duration_seconds_bucket{le="0.001"} FAST
+        etcd_disk_wal_fsync_duration_seconds_bucket{le="0.002"} ALL
+        etcd_network_peer_round_trip_time_seconds_bucket{To="1",le="0.1"} ALL
+        kvorum_gc_pause_ratio 0.SLOW
         grpc_server_handled_total{grpc_code="OK",grpc_service="etcdserverpb.KV"} FAST
         grpc_server_handled_total{grpc_code="Unavailable",grpc_service="etcdserverpb.KV"} SLOW
         grpc_server_handled_total{grpc_code="Canceled",grpc_service="etcdserverpb.Watch"} ALL
@@ -51,6 +55,10 @@ class MetricsHistoryTest {
     assertThat(point.errors()).isEqualTo(1);
     assertThat(point.writeP99Seconds()).isCloseTo(0.0019, within(1e-9));
     assertThat(point.writeMeanSeconds()).isCloseTo(0.001, within(1e-9));
+    assertThat(point.fsyncP99Seconds()).as("of b alone").isCloseTo(0.00199, within(1e-9));
+    assertThat(point.roundTripP99Seconds()).isCloseTo(0.099, within(1e-9));
+    assertThat(point.gcShare()).isEqualTo(0.5);
+    assertThat(point.throttledShare()).isNull();
     assertThat(point.reads()).isZero();
     assertThat(point.readP99Seconds()).isNull();
     assertThat(point.databaseBytes()).isEqualTo(1.5e6);
