@@ -24,7 +24,6 @@ import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.javaoperatorsdk.operator.Operator;
 import io.kvorum.operator.InjectionWatch;
 import io.kvorum.operator.certificates.Authority;
 import io.kvorum.operator.certificates.Issuer;
@@ -308,7 +307,6 @@ class InjectionIT extends ApiServerFixture {
 
     // Two leaders, one after the other, as after a change of the lease.
     for (int leader = 0; leader < 2; leader++) {
-      Operator watching = new Operator(override -> override.withKubernetesClient(operator).withCloseClientOnStop(false));
       EventPublisher events = new EventPublisher(operator, Clock.systemUTC(), "it");
       AtomicInteger told = new AtomicInteger();
       InjectionWatch watch =
@@ -316,10 +314,10 @@ class InjectionIT extends ApiServerFixture {
             events.publishOnce(event, about);
             told.incrementAndGet();
           });
-      watching.register(watch, override -> override.settingNamespaces(Set.of(namespace)));
-      watching.start();
-      await(() -> told.get() >= 2);
-      watching.stop();
+      await(() -> {
+        watch.report(operator.pods().inNamespace(namespace).withLabel("kvorum.io/inject").list().getItems(), pod -> operator.resource(pod).get());
+        return told.get() >= 2;
+      });
     }
 
     List<Event> events =
