@@ -2,12 +2,17 @@ package io.kvorum.operator;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonIncludeProperties;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
+import com.fasterxml.jackson.databind.deser.std.StringDeserializer;
+import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.util.StdConverter;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.ContainerState;
 import io.fabric8.kubernetes.api.model.ContainerStatus;
+import io.fabric8.kubernetes.api.model.ManagedFieldsEntry;
 import io.fabric8.kubernetes.api.model.NodeCondition;
 import io.fabric8.kubernetes.api.model.NodeStatus;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
@@ -19,7 +24,9 @@ import io.fabric8.kubernetes.api.model.PodStatus;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumMember;
+import java.io.IOException;
 import java.lang.ref.WeakReference;
+import java.util.List;
 import java.util.Map;
 import java.util.WeakHashMap;
 
@@ -31,24 +38,21 @@ import java.util.WeakHashMap;
 public final class ReducedObjects {
   private ReducedObjects() {}
 
-  @JsonIgnoreProperties("managedFields")
-  private interface WithoutManagedFields {}
+  @JsonIgnoreProperties({"managedFields", "fieldsV1"})
+  private interface Unmanaged {}
 
   @JsonIncludeProperties("metadata")
   private interface OnlyMetadata {}
 
-  @JsonIncludeProperties({"conditions", "type", "status"})
-  private interface OnlyConditions {}
-
-  /** What the credentials of a workload and the repair of its agents depend on. */
+  /** What is read of an injected pod's spec and status, and of a node's status. */
   @JsonIncludeProperties({
     "initContainers", "containers", "volumes", "imagePullSecrets",
     "name", "image", "imagePullPolicy", "args",
     "resources", "phase", "conditions", "initContainerStatuses",
     "containerStatuses", "started", "restartCount", "state",
-    "waiting", "terminated"
+    "waiting", "terminated", "type", "status"
   })
-  private interface AgentFields {}
+  private interface UsedFields {}
 
   @JsonDeserialize(converter = SharedParts.class)
   private interface AgentPod {}
@@ -79,13 +83,31 @@ public final class ReducedObjects {
     }
   }
 
+  @SuppressWarnings("serial")
+  private static final class Interned extends StringDeserializer {
+    @Override
+    public String deserialize(JsonParser json, DeserializationContext context) throws IOException {
+      return super.deserialize(json, context).intern();
+    }
+  }
+
+  private static ObjectMapper mapper(boolean keepsManagers) {
+    return new ObjectMapper()
+        .registerModule(new SimpleModule().addDeserializer(String.class, new Interned()))
+        .addMixIn(keepsManagers ? ManagedFieldsEntry.class : ObjectMeta.class, Unmanaged.class);
+  }
+
+  /** Drops only managedFields, or the lists of fields in them. A status update ignores both. */
+  public static KubernetesSerialization ofWholeObjects(boolean keepsManagers) {
+    return new KubernetesSerialization(mapper(keepsManagers), true);
+  }
+
   /** Returns the serialization for the informers of nodes and of the clusters' objects. */
   public static KubernetesSerialization ofClusters() {
     ObjectMapper mapper =
-        new ObjectMapper()
-            .addMixIn(ObjectMeta.class, WithoutManagedFields.class)
-            .addMixIn(NodeStatus.class, OnlyConditions.class)
-            .addMixIn(NodeCondition.class, OnlyConditions.class)
+        mapper(false)
+            .addMixIn(NodeStatus.class, UsedFields.class)
+            .addMixIn(NodeCondition.class, UsedFields.class)
             .addMixIn(PersistentVolume.class, OnlyMetadata.class)
             .addMixIn(KvorumMember.class, OnlyMetadata.class);
     Informers.APPLIED.forEach(kind -> mapper.addMixIn(kind, OnlyMetadata.class));
@@ -94,16 +116,11 @@ public final class ReducedObjects {
 
   /** Returns the serialization for the informer of injected pods. */
   public static KubernetesSerialization ofAgentPods() {
-    return new KubernetesSerialization(
-        new ObjectMapper()
-            .addMixIn(ObjectMeta.class, WithoutManagedFields.class)
-            .addMixIn(Pod.class, AgentPod.class)
-            .addMixIn(PodSpec.class, AgentFields.class)
-            .addMixIn(Container.class, AgentFields.class)
-            .addMixIn(PodStatus.class, AgentFields.class)
-            .addMixIn(PodCondition.class, OnlyConditions.class)
-            .addMixIn(ContainerStatus.class, AgentFields.class)
-            .addMixIn(ContainerState.class, AgentFields.class),
-        true);
+    ObjectMapper mapper = mapper(false).addMixIn(Pod.class, AgentPod.class);
+    List.of(PodSpec.class, PodStatus.class, PodCondition.class)
+        .forEach(part -> mapper.addMixIn(part, UsedFields.class));
+    List.of(Container.class, ContainerStatus.class, ContainerState.class)
+        .forEach(part -> mapper.addMixIn(part, UsedFields.class));
+    return new KubernetesSerialization(mapper, true);
   }
 }

@@ -10,7 +10,6 @@ import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.inject.AgentRepair;
-import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.runtime.kubernetes.WorkloadRuntime;
 import io.kvorum.operator.workload.WorkloadPlan;
 import java.net.HttpURLConnection;
@@ -21,7 +20,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.logging.Level;
@@ -41,8 +39,7 @@ public final class WorkloadReconciler implements Reconciler<KvorumCluster> {
   private final Optional<UserInformers> users;
   private final Function<ResourceID, WorkloadRuntime> runtimes;
   private final Supplier<AgentRepair> repairs;
-  private final BiConsumer<ResourceID, List<String>> problems;
-  private final BiConsumer<ResourceID, Optional<CredentialsReport>> credentials;
+  private final Informers shared;
   private final Map<ResourceID, Unit> known = new ConcurrentHashMap<>();
 
   /** What one cluster needs from pass to pass. */
@@ -68,18 +65,15 @@ public final class WorkloadReconciler implements Reconciler<KvorumCluster> {
    * @param users empty where the API server does not serve KvorumUsers
    * @param runtimes makes what acts for a cluster
    * @param repairs creates what replaces a cluster's pods that have no working agent
-   * @param problems is told after each pass what its status should say
-   * @param credentials is told the same about the condition CredentialsKept
+   * @param shared is told after each pass what the cluster's status should say
    */
   public WorkloadReconciler(
-      WorkloadInformers informers, Optional<UserInformers> users, Function<ResourceID, WorkloadRuntime> runtimes, Supplier<AgentRepair> repairs,
-      BiConsumer<ResourceID, List<String>> problems, BiConsumer<ResourceID, Optional<CredentialsReport>> credentials) {
+      WorkloadInformers informers, Optional<UserInformers> users, Function<ResourceID, WorkloadRuntime> runtimes, Supplier<AgentRepair> repairs, Informers shared) {
     this.informers = informers;
     this.users = users;
     this.runtimes = runtimes;
     this.repairs = repairs;
-    this.problems = problems;
-    this.credentials = credentials;
+    this.shared = shared;
   }
 
   @Override
@@ -107,9 +101,9 @@ public final class WorkloadReconciler implements Reconciler<KvorumCluster> {
       // The cached cluster was outdated.
       return UpdateControl.<KvorumCluster>noUpdate().rescheduleAfter(FIRST_PAUSE);
     }
-    credentials.accept(id, unit.runtime.credentials());
+    shared.credentials(id, unit.runtime.credentials());
     List<String> withoutAgent = unit.repair.pass(unit.runtime.observeAgents());
-    problems.accept(id, Stream.concat(outcome.problems().stream(), withoutAgent.stream()).limit(WorkloadPlan.PROBLEMS_MAX).toList());
+    shared.workloadProblems(id, Stream.concat(outcome.problems().stream(), withoutAgent.stream()).limit(WorkloadPlan.PROBLEMS_MAX).toList());
     if (outcome.again() && !outcome.problems().isEmpty()) {
       LOG.log(Level.WARNING, "{0}: cannot set up the users of all workloads, trying again: {1}", new Object[] {id, outcome.problems()});
     }
@@ -124,8 +118,8 @@ public final class WorkloadReconciler implements Reconciler<KvorumCluster> {
     for (ResourceID id : Set.copyOf(known.keySet())) {
       Unit gone = present.contains(id) ? null : known.remove(id);
       if (gone != null) {
-        problems.accept(id, List.of());
-        credentials.accept(id, Optional.empty());
+        shared.workloadProblems(id, List.of());
+        shared.credentials(id, Optional.empty());
         gone.runtime.close();
       }
     }

@@ -99,7 +99,7 @@ public final class OperatorProcess {
 
   void start(@Observes StartupEvent event) {
     Clock clock = Clock.systemUTC();
-    client = new KubernetesClientBuilder().build();
+    client = new KubernetesClientBuilder().withKubernetesSerialization(ReducedObjects.ofWholeObjects(false)).build();
     Settings settings = Settings.of(System.getenv(), () -> client.getApiGroup("security.openshift.io") != null);
     if (settings.updatesKinds()) {
       CrdInstaller.update(client);
@@ -110,9 +110,9 @@ public final class OperatorProcess {
     leadership = settings.leaseNamespace().isEmpty() ? Optional.empty() : Optional.of(leadership(settings, client, clock, identity));
     BooleanSupplier leads = () -> leadership.map(LeaseMonitor::holds).orElse(true);
     // Reconciles have their own connections and threads, so that they delay neither the Lease nor the webhook.
+    KubernetesClient working = new KubernetesClientBuilder().withKubernetesSerialization(ReducedObjects.ofWholeObjects(true)).build();
     KubernetesRuntime.Installation installation =
-        new KubernetesRuntime.Installation(
-                new KubernetesClientBuilder().build(), informers, settings.defaults(), clock, new SecureRandom(), settings.instance(), leads, settings.leaseNamespace())
+        new KubernetesRuntime.Installation(working, informers, settings.defaults(), clock, new SecureRandom(), settings.instance(), leads, settings.leaseNamespace())
             .restoringFrom(Settings.restoreSources(System.getenv()));
     Operator made = operator(settings, client, identity);
     StatusAuthor author = new StatusAuthor(identity, settings.leaseNamespace(), settings.publicLease());
@@ -132,7 +132,7 @@ public final class OperatorProcess {
     made.register(
         new WorkloadReconciler(
             workloads, users, id -> new WorkloadRuntime(installation, workloads, users, settings.namespaces(), new ClusterRef(id.getNamespace().orElseThrow(), id.getName())),
-            () -> new AgentRepair(evictions, settings.repairsAgents()), informers::workloadProblems, informers::credentials),
+            () -> new AgentRepair(evictions, settings.repairsAgents()), informers),
         override -> watch(override, settings));
     made.register(
         new AgentSecretReconciler(new OrphanedSecrets(client, clock), informers), override -> watch(override, settings).withReconciliationMaxInterval(LOOK_AT_ORPHANS));

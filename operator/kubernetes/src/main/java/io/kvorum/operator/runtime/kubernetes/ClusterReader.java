@@ -2,7 +2,6 @@ package io.kvorum.operator.runtime.kubernetes;
 
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
-import io.fabric8.kubernetes.api.model.PersistentVolumeClaimBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.operator.backup.Chains;
@@ -122,14 +121,9 @@ final class ClusterReader {
       List<PersistentVolumeClaim> claims,
       List<PodState> pods,
       List<NodeState> nodes) {
-    Set<String> placed =
-        pods.stream()
-            .filter(
-                pod ->
-                    nodes.stream()
-                        .anyMatch(node -> node.present() && node.name().equals(pod.node())))
-            .map(PodState::member)
-            .collect(Collectors.toSet());
+    List<String> present = nodes.stream().filter(NodeState::present).map(NodeState::name).toList();
+    List<String> placed =
+        pods.stream().filter(pod -> present.contains(pod.node())).map(PodState::member).toList();
     Set<String> unplaced =
         members.stream()
             .map(KvorumMember::getSpec)
@@ -147,11 +141,7 @@ final class ClusterReader {
         .map(
             claim ->
                 gone.contains(claim.getMetadata().getName())
-                    ? new PersistentVolumeClaimBuilder(claim)
-                        .editOrNewStatus()
-                        .withPhase("Lost")
-                        .endStatus()
-                        .build()
+                    ? claim.edit().editOrNewStatus().withPhase("Lost").endStatus().build()
                     : claim)
         .map(claim -> state(cluster, claim, claims))
         .toList();

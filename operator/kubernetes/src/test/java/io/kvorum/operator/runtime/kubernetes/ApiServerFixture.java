@@ -13,6 +13,7 @@ import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.ReducedObjects;
 import io.kvorum.operator.certificates.Pem;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumMember;
@@ -59,7 +60,8 @@ abstract class ApiServerFixture {
       // The client would take the cluster that kubectl uses, or look for one, and these tests write to what they find.
       throw new IllegalStateException("set KUBECONFIG to the API server that these tests may write to");
     }
-    client = new KubernetesClientBuilder().withHttpClientBuilderConsumer(http -> http.addOrReplaceInterceptor("reduced", new ReducedCopies())).build();
+    client = new KubernetesClientBuilder().withKubernetesSerialization(ReducedObjects.ofWholeObjects(true))
+        .withHttpClientBuilderConsumer(http -> http.addOrReplaceInterceptor("reduced", new ReducedCopies())).build();
     try (Stream<Path> files = Files.list(crds())) {
       for (Path file : files.toList()) {
         client.load(Files.newInputStream(file)).forceConflicts().serverSideApply();
