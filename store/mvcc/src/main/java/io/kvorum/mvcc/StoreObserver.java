@@ -11,7 +11,7 @@ public interface StoreObserver {
         public void compacted(long removed, long nanos) {}
       };
 
-  /** A checkpoint is durable; it took so long. */
+  /** A checkpoint is durable; its manifest took so long, after the segments were sealed. */
   void checkpointed(long nanos);
 
   /**

@@ -633,9 +633,13 @@ public final class VersionedStore implements MvccStore {
     if (abandoned) {
       throw new IOException("cannot take a checkpoint: a transaction is half written, because the disk failed");
     }
-    long began = System.nanoTime();
-    return log.beginCheckpoint(new RevisionLog.Manifest(appliedIndex, term, revision, floor, machineState), progress)
-        .thenRun(() -> observer.checkpointed(System.nanoTime() - began));
+    AtomicLong began = new AtomicLong(System.nanoTime());
+    Runnable sealed = () -> {
+      progress.run();
+      began.set(System.nanoTime());
+    };
+    return log.beginCheckpoint(new RevisionLog.Manifest(appliedIndex, term, revision, floor, machineState), sealed)
+        .thenRun(() -> observer.checkpointed(System.nanoTime() - began.get()));
   }
 
   @Override
