@@ -11,6 +11,7 @@ import io.kvorum.protocol.etcdserverpb.AuthRoleAddRequest;
 import io.kvorum.protocol.etcdserverpb.AuthRoleGrantPermissionRequest;
 import io.kvorum.protocol.etcdserverpb.AuthUserAddRequest;
 import io.kvorum.protocol.etcdserverpb.AuthUserGrantRoleRequest;
+import io.kvorum.protocol.etcdserverpb.CompactionRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseGrantRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseRevokeRequest;
@@ -28,6 +29,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class UndoCommandTest {
   private static final String UNDO = "undo p/ --prefix --rev=4";
@@ -103,6 +106,44 @@ class UndoCommandTest {
     assertHolds("p/", GOOD);
     assertThat(world.run(UNDO).error(1)).contains("--from-backup");
     assertThat(world.run(UNDO + " --base-rev=7").error(2)).contains("since --base-rev");
+  }
+
+  /** Returns the output of a run that stops after its first transaction. */
+  private String interrupted() throws Exception {
+    world.intervene(
+        first -> {
+          world.interveneOnce(
+              _ -> {
+                throw Status.ABORTED.asRuntimeException();
+              });
+          return world.kv.txn(first);
+        });
+    CommandRun run = world.run(UNDO + " --apply --max-txn-ops=1");
+    assertThat(run.error(1)).contains("stopped after 1 confirmed changes");
+    assertHolds("p/", "{p/b=bad, p/c=3}");
+    return run.out();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {5, 9})
+  void anInterruptedRunContinuesAfterACompaction(int revision) throws Exception {
+    String output = interrupted();
+    world.put("p/b", "new");
+    world.kv.compact(CompactionRequest.newBuilder().setRevision(revision).build());
+    assertThat(world.runPrinted(output).error(3)).contains("1 of the keys");
+    assertHolds("p/", "{p/a=1, p/b=new, p/c=3}");
+    assertThat(temp.toFile().list()).containsExactly("member");
+  }
+
+  @Test
+  void theReverseOfAContinuedRunCoversItsFirstPart() throws Exception {
+    String output = interrupted();
+    String preview = world.runPrinted(world.runPrinted(output).output()).output();
+    world.runPrinted(preview).output();
+    assertHolds("p/", BAD);
+    assertThat(temp.toFile().list()).containsExactly("member");
+    assertThat(world.run(UNDO + " --apply --plan=" + temp.resolve("notes")).error(2))
+        .contains("--plan");
   }
 
   @Test

@@ -27,7 +27,7 @@ class UndoRandomTest {
   void thePrefixEqualsItsHistoryExceptForLaterWrites(@TempDir Path temp) throws Exception {
     long first = Long.getLong("kvorum.seed", 1);
     int tries = Integer.getInteger("kvorum.tries", Boolean.getBoolean("kvorum.quick") ? 1 : 5);
-    try (UndoWorld world = new UndoWorld(temp)) {
+    try (UndoWorld world = new UndoWorld(temp.resolve("member"))) {
       for (long seed = first; seed < first + tries; seed++) {
         System.out.println("-Dkvorum.seed=" + seed);
         world.delete("");

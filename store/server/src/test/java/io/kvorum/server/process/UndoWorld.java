@@ -36,9 +36,11 @@ final class UndoWorld implements AutoCloseable {
   final Map<String, String> environment = new HashMap<>();
   volatile Function<TxnRequest, TxnResponse> onTxn;
   private final Server proxy;
+  private final Path scratch;
 
   UndoWorld(Path directory, String... flags) throws Exception {
     member = new LoneMember(directory, flags);
+    scratch = directory.getParent();
     kv = KVGrpc.newBlockingStub(member.channel);
     onTxn = kv::txn;
     var keys =
@@ -88,7 +90,9 @@ final class UndoWorld implements AutoCloseable {
   }
 
   CommandRun run(String words) {
-    return CommandRun.of(environment, words.split(" "));
+    // An interrupted run keeps its plan, which must not outlive the test.
+    boolean saves = words.contains("--max-txn-ops") && !words.contains("--scratch");
+    return CommandRun.of(environment, (words + (saves ? " --scratch=" + scratch : "")).split(" "));
   }
 
   /** Runs the last command in an output. */

@@ -53,6 +53,7 @@ public final class HistoryCommand extends ClientCommand {
   private final Table table = new Table(1, List.of("REVISION", "TIME", "EVENT", "KEY", "VALUE"));
   private final List<Address> timeSources = new ArrayList<>();
   private long sinceSecond;
+  private boolean found;
   private JsonList json;
 
   public HistoryCommand(CommandContext shell) {
@@ -87,6 +88,10 @@ public final class HistoryCommand extends ClientCommand {
     printer.flush();
     if (compacted > 0) {
       warn("a compaction has removed the changes before revision " + compacted);
+    }
+    if (!found && !prefix) {
+      warn(
+          "no change of exactly this key was found; for the keys that begin with it, add --prefix");
     }
     return 0;
   }
@@ -155,6 +160,7 @@ public final class HistoryCommand extends ClientCommand {
     if (millis != 0 && millis / 1_000 < sinceSecond) {
       return;
     }
+    found = true;
     String time = PointInTime.format(Instant.ofEpochMilli(millis), clock.getZone());
     if (printer.isJson()) {
       JsonObject object = Printer.json(event);

@@ -42,6 +42,7 @@ final class PlanWriter {
   final LongSummaryStatistics revisions = new LongSummaryStatistics();
 
   boolean lostResponse;
+  long changes;
 
   PlanWriter(Session session, LaterDeletions deleted, Report report, boolean atomic) {
     this.session = session;
@@ -129,6 +130,7 @@ final class PlanWriter {
     }
     var response = session.call(Session.Kind.WRITE, KVGrpc.getTxnMethod(), txn.build());
     if (response.getSucceeded()) {
+      changes += batch.size();
       revisions.accept(response.getHeader().getRevision());
       deleted.skipOwn(response.getHeader().getRevision());
     }

@@ -42,7 +42,10 @@ record Source(String name, long revision, long timeMillis, Keys keys) {
         why = member + " returns no times (" + failed.getMessage() + ")";
       }
     }
-    throw new IOException("the revision at --time is unknown because " + why + "; give --rev");
+    throw new IOException(
+        "the revision at --time is unknown because "
+            + why
+            + "; give --rev, or a time that kvorum history shows");
   }
 
   private static long timeOf(Session session, long at) throws IOException, InterruptedException {

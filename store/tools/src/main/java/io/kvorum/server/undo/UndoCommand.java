@@ -5,6 +5,7 @@ import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Calls;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.PointInTime;
+import io.kvorum.client.ShellWords;
 import io.kvorum.server.base.ScratchDirectory;
 import io.kvorum.server.cli.ClientCommand;
 import io.kvorum.server.cli.CommandContext;
@@ -41,7 +42,7 @@ import picocli.CommandLine.Spec;
 public final class UndoCommand extends ClientCommand {
   private static final int INCOMPLETE = 3;
   private static final Set<String> PINNED =
-      Set.of("--time", "--rev", "--id", "--base-rev", "--apply");
+      Set.of("--time", "--rev", "--id", "--base-rev", "--apply", "--plan");
   private static final Set<String> OF_TARGET =
       Set.of("--prefix", "--all-keys", "--leases", "--max-txn-ops", "--scratch");
 
@@ -81,10 +82,12 @@ public final class UndoCommand extends ClientCommand {
   @Option(names = "--scratch", paramLabel = "DIR", description = "directory for temporary files")
   private Path scratch = Path.of(System.getProperty("java.io.tmpdir"));
 
+  @Mixin private KeptPlan kept;
   @Mixin private SavedStore saved;
   private ConnectionOptions other;
   private CommandText commands;
   private KeyRange target;
+  private boolean continued;
 
   public UndoCommand(CommandContext shell) {
     super(shell);
@@ -113,6 +116,10 @@ public final class UndoCommand extends ClientCommand {
     boolean covers = own && prefix && key.startsWith(to) && !key.equals(to);
     refuse(covers, "--to contains KEY, so the source would be deleted; choose another prefix");
     refuse(other.given().lacksPassword(), "--from-user needs --from-password-file");
+    continued = kept.file != null;
+    refuse(
+        kept.isForeign() || (continued && (!apply || base == 0)),
+        "use --plan only in the command that an interrupted run has printed");
     Clock clock = Clock.system(ZoneId.systemDefault());
     long millis =
         time == null ? 0 : Math.max(1, PointInTime.parse("--time", time, clock).toEpochMilli());
@@ -134,8 +141,14 @@ public final class UndoCommand extends ClientCommand {
           source.timeMillis() > 0 ? PointInTime.format(instant, clock.getZone()) : "unknown";
       Report report = new Report(printer, source.revision());
       String chosen = "Source: revision " + source.revision() + " of " + source.name();
-      report.say(chosen + ", time " + at, "time", at);
-      return restore(session, source, own, temporary.directory().resolve("plan"), report);
+      report.say(chosen + ", time " + at, "time", source.timeMillis() > 0 ? at : null);
+      restore(
+          session, source, own, Files.createTempFile(temporary.directory(), "plan", ""), report);
+      kept.delete();
+      warnOf(report.count(Action.LEASED), "they have or had a lease; see --leases");
+      warnOf(report.count(Action.CONFLICT), "they were written after revision " + base);
+      warnOf(report.count(Action.OVERSIZED), "the server's --max-request-bytes is too low");
+      return report.count(Action.CONFLICT) + report.count(Action.OVERSIZED) > 0 ? INCOMPLETE : 0;
     } catch (StatusRuntimeException failed) {
       if (EtcdError.COMPACTED.is(failed.getStatus())) {
         throw new IOException("the revision is compacted; use --from-backup", failed);
@@ -148,16 +161,28 @@ public final class UndoCommand extends ClientCommand {
     }
   }
 
-  private int restore(Session session, Source source, boolean own, Path plan, Report report)
+  private void restore(Session session, Source source, boolean own, Path plan, Report report)
       throws IOException, InterruptedException {
     LaterDeletions deleted = new LaterDeletions(session, target, base);
     long now = deleted.catchUp();
+    // The reverse of a continued run must also cover its earlier parts.
+    long before = continued ? base : now;
+    if (kept.exists() && !deleted.complete) {
+      write(kept.file, session, deleted, report, before, false);
+      return;
+    }
     refuse(!deleted.complete, "the writes since --base-rev are compacted or too many; omit it");
     Planner planner = new Planner(session, base, deleted, leases, own);
     long bytes;
     OutputStream file = apply ? Files.newOutputStream(plan) : OutputStream.nullOutputStream();
     try (OutputStream out = new BufferedOutputStream(file)) {
       bytes = planner.run(renamed(source.keys()), session.keys(target, now)::next, out, report);
+    } catch (StatusRuntimeException failed) {
+      if (!kept.exists() || !EtcdError.COMPACTED.is(failed.getStatus())) {
+        throw failed;
+      }
+      write(kept.file, session, deleted, report, before, false);
+      return;
     }
     long creates = report.count(Action.CREATE);
     long changes = report.count(Action.CHANGE);
@@ -169,29 +194,47 @@ public final class UndoCommand extends ClientCommand {
     report.say(counts + " (" + mode + ")", "mode", mode);
     if (total > 0 && !(apply && atomic)) {
       String pins = " --rev=" + source.revision() + " --base-rev=" + base + " --apply";
+      if (apply) {
+        plan = kept.keep(plan, scratch);
+        pins += " --plan=" + ShellWords.quote(plan);
+      }
       String backup = saved.id == null ? "" : " --id=" + saved.id;
       String again = commands.of(key, name -> !PINNED.contains(name), backup + pins);
       String lead = apply ? "After an interruption" : "Nothing was written. To apply this";
       report.say(lead + ", run:\n  " + again, "apply", again);
     }
     if (total > 0 && apply) {
-      PlanWriter writer = new PlanWriter(session, deleted, report, atomic);
-      writer.run(plan, opsMax, new Progress(shell.err(), "writing", bytes, System::nanoTime));
-      printReverse(writer, now, session, report);
+      write(plan, session, deleted, report, before, atomic);
     }
+  }
+
+  private void write(
+      Path plan,
+      Session session,
+      LaterDeletions deleted,
+      Report report,
+      long before,
+      boolean atomic)
+      throws IOException, InterruptedException {
+    PlanWriter writer = new PlanWriter(session, deleted, report, atomic);
+    try {
+      writer.run(
+          plan, opsMax, new Progress(shell.err(), "writing", Files.size(plan), System::nanoTime));
+    } catch (IOException | StatusRuntimeException failed) {
+      warn("the run has stopped after " + writer.changes + " confirmed changes");
+      throw failed;
+    }
+    printReverse(writer, before, session, report);
     if (!deleted.complete) {
       warn("a compaction may have hidden that a restored key was created and deleted meanwhile");
     }
-    warnOf(report.count(Action.LEASED), "they have or had a lease; see --leases");
-    warnOf(report.count(Action.CONFLICT), "they were written after revision " + base);
-    warnOf(report.count(Action.OVERSIZED), "the server's --max-request-bytes is too low");
-    return report.count(Action.CONFLICT) + report.count(Action.OVERSIZED) > 0 ? INCOMPLETE : 0;
   }
 
   private void printReverse(PlanWriter writer, long before, Session session, Report report)
       throws IOException, InterruptedException {
     var made = writer.revisions;
-    boolean alone = !writer.lostResponse && made.getMax() - made.getMin() + 1 == made.getCount();
+    boolean alone =
+        !continued && !writer.lostResponse && made.getMax() - made.getMin() + 1 == made.getCount();
     String first = " --allow-empty --rev=" + (alone ? made.getMin() - 1 : before);
     String last = " --base-rev=" + (alone ? made.getMax() + " --apply" : session.revision(target));
     String back = commands.of(to, OF_TARGET::contains, first + last);
@@ -208,7 +251,9 @@ public final class UndoCommand extends ClientCommand {
     return () -> {
       var pair = keys.next();
       boolean none = !mayEnd.getAndSet(true) && pair == null;
-      refuse(none, "the source has no such key; check KEY and --prefix, or give --allow-empty");
+      refuse(
+          none,
+          "the source has no such key; check KEY, --prefix and the time, or give --allow-empty");
       if (pair == null) {
         return null;
       }
