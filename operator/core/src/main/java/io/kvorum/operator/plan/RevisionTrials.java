@@ -273,6 +273,16 @@ public record RevisionTrials(
                 + RevisionRecord.FORCE
                 + "="
                 + trial.forceToken();
+    boolean pulling =
+        situation
+            .member(trial.member())
+            .flatMap(MemberView::pod)
+            .filter(PodState::lacksImage)
+            .isPresent();
+    if (pulling && !trial.forced() && trial.failure().isEmpty()) {
+      message =
+          trial.member() + " cannot pull its image, so revert or correct the spec; " + message;
+    }
     if (!trial.failure().isEmpty()) {
       // Forcing would spread the missing image, so it helps only if the old pods fail too.
       boolean oldPodFails =

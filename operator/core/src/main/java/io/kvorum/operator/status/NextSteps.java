@@ -1,5 +1,6 @@
 package io.kvorum.operator.status;
 
+import io.kvorum.operator.desired.Spread;
 import io.kvorum.operator.event.Explanation;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.plan.MemberDiagnosis;
@@ -112,7 +113,10 @@ final class NextSteps {
     }
     return switch (pod.waitingWord()) {
       case "Unschedulable" ->
-          "uncordon a node or make room on one, or correct spec.resources or spec.podTemplate";
+          "uncordon a node or make room on one, or correct spec.resources or spec.podTemplate"
+              + (Spread.requiredKeys(situation.spec()).isEmpty()
+                  ? ""
+                  : "; spec.spread.require may need another node or zone");
       case "CreateContainerConfigError", "CreateContainerError" ->
           "create what the pod lacks, or " + CORRECT_SPEC;
       case "Pending", "ContainerCreating", "PodInitializing" ->

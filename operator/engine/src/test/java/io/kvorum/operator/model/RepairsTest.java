@@ -188,7 +188,7 @@ class RepairsTest {
       reason.run();
       pass(40);
       assertNobodyWasRemoved();
-      assertThat(condition("Progressing")).contains("G6");
+      assertThat(condition("Progressing")).contains("guard QuorumRemains");
     }
     assertThat(condition("Progressing")).contains("c-2 may hold the last intact copy of a record");
 

@@ -86,7 +86,7 @@ final class ClientCommand implements Callable<Integer> {
     }
     if (!anyCommand) {
       command.addFirst(spec.name());
-    } else if (command.isEmpty() || (!isEtcdctl() && command.getFirst().startsWith("-"))) {
+    } else if (command.isEmpty() || (!isEtcdctl() && command.getFirst().matches("-(?!h$).*"))) {
       // Without a command, kvorum would start a member.
       throw new ParameterException(spec.commandLine(), "name a command after the cluster");
     }

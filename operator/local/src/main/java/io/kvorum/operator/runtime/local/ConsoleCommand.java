@@ -35,6 +35,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "kvorum console",
     sortOptions = false,
+    descriptionHeading = "%nExample:%n  kvorum console --endpoints m1:2379%n%n",
     abbreviateSynopsis = true,
     description = {
       "Serves the web console for a running Kvorum cluster on 127.0.0.1, until Ctrl-C. The console"

@@ -37,6 +37,7 @@ record UpOptions(Optional<Path> file, int members, Path data, int basePort, Cons
       """
       usage: kvorum up [CLUSTER.yaml] [--members N] [--data DIR] [--base-port PORT] [--console PORT|off] [--console-actions]
         Runs a cluster on this machine until you press Ctrl-C. It restarts members that fail, and replaces those that stay unhealthy.
+        Example: kvorum up --members 1
         CLUSTER.yaml      a KvorumCluster manifest; changes to the file are applied while the cluster runs
         --members N       number of members, if there is no manifest: 1, 3, 5 or 7 (default 3)
         --data DIR        directory for data and logs, kept for the next start (default ./kvorum-data)
