@@ -118,7 +118,8 @@ final class ClientCommand implements Callable<Integer> {
       var target = new ClientEnvironment(objects.client(), Plugin.cluster(objects, name));
       Map<ConnectionFlag, String> variables = target.variables(given);
       variables.keySet().removeAll(given);
-      for (Pod pod : pods(target)) {
+      List<Pod> pods = pods(target);
+      for (Pod pod : pods) {
         forwards.add(
             objects
                 .client()
@@ -132,11 +133,15 @@ final class ClientCommand implements Callable<Integer> {
           ConnectionFlag.ENDPOINTS,
           forwards.stream().map(one -> host + one.getLocalPort()).collect(Collectors.joining(",")));
       int code = run(command, variables, plugin.prefix(target.namespace()));
-      if (code != 0) {
-        forwards.stream()
-            .flatMap(one -> one.getServerThrowables().stream())
-            .limit(1)
-            .forEach(this::report);
+      for (int i = 0; code != 0 && i < pods.size(); i++) {
+        if (!forwards.get(i).getServerThrowables().isEmpty()) {
+          spec.commandLine()
+              .getErr()
+              .printf(
+                  "kubectl kvorum: the port forward %d to %s failed; check that the pod runs, and"
+                      + " that you may get and create pods/portforward%n",
+                  forwards.get(i).getLocalPort(), pods.get(i).getMetadata().getName());
+        }
       }
       return code;
     } finally {
@@ -144,15 +149,6 @@ final class ClientCommand implements Callable<Integer> {
         forward.close();
       }
     }
-  }
-
-  private void report(Throwable failure) {
-    spec.commandLine()
-        .getErr()
-        .printf(
-            "kubectl kvorum: a port forward failed (%s); it needs a running pod, and the RBAC verbs"
-                + " get and create for pods/portforward%n",
-            failure.getMessage());
   }
 
   /** Returns the leader first. etcdctl gets one endpoint, because some commands refuse more. */

@@ -95,7 +95,8 @@ public final class Plugin {
         .setExecutionExceptionHandler(
             (failure, line, parsed) -> {
               if (failure instanceof PluginException || failure instanceof KubernetesClientException) {
-                line.getErr().println("kubectl kvorum: " + failure.getMessage().lines().findFirst().orElse(""));
+                String reason = failure instanceof KubernetesClientException refused && refused.getStatus() != null ? refused.getStatus().getMessage() : null;
+                line.getErr().println("kubectl kvorum: " + (reason == null ? failure.getMessage() : reason).lines().findFirst().orElse(""));
                 return 1;
               }
               throw failure;
@@ -368,7 +369,7 @@ public final class Plugin {
   }
 
   static KvorumCluster cluster(Objects objects, String name) {
-    return objects.cluster(name).orElseThrow(() -> new PluginException("there is no cluster " + name));
+    return objects.cluster(name).orElseThrow(() -> new PluginException("there is no cluster " + name + "; check the name and --namespace"));
   }
 
   /** Returns the first words of a command that reaches the same namespace. */
