@@ -59,6 +59,11 @@ public record Revision(Map<String, Object> spec, String image) {
     return ServerOptions.sha256(json(this)).substring(0, ID_LENGTH);
   }
 
+  /** Returns a hash of what decides whether the image can be pulled. */
+  public String imageId() {
+    return new Revision(Map.of("image", spec.getOrDefault("image", "")), image).id();
+  }
+
   public String version() {
     return String.valueOf(spec.get("version"));
   }

@@ -30,7 +30,7 @@ public record RevisionRecord(
     String trialMember,
     List<String> pullSecrets,
     Failure failure) {
-  /** The id of the revision that failed, when it did, and why. */
+  /** The image id of the revision that failed, when it did, and why. */
   @JsonIgnoreProperties(ignoreUnknown = true)
   public record Failure(String id, String at, String cause) {}
 

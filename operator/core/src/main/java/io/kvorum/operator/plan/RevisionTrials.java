@@ -83,7 +83,7 @@ public record RevisionTrials(
 
   private Optional<Failure> failure(RevisionRecord record) {
     return Optional.ofNullable(record.failure())
-        .filter(failure -> wanted.id().equals(failure.id()))
+        .filter(failure -> wanted.imageId().equals(failure.id()))
         .filter(_ -> !RevisionRecord.isForced(situation.cluster(), wanted));
   }
 
@@ -100,7 +100,7 @@ public record RevisionTrials(
         .filter(pod -> pod.lacksImage() && !situation.outdated(member))
         .filter(pod -> !keepsTrial(member) || pod.createdAt().isBefore(due))
         .map(pod -> Text.bytes(cause + pod.waitingReason(), Api.MESSAGE / 4))
-        .map(text -> new Failure(wanted.id(), Api.time(situation.at()), text));
+        .map(text -> new Failure(wanted.imageId(), Api.time(situation.at()), text));
   }
 
   private boolean isRetried(Failure failure) {
@@ -134,8 +134,14 @@ public record RevisionTrials(
             .member(record.trialMember())
             .filter(member -> inPlace ? !isDown(member) : keepsTrial(member))
             .or(() -> candidates(inPlace).filter(this::mayTry).findFirst())
+            .filter(member -> !wouldGetNoPod(member))
             .map(MemberView::name)
             .orElse(""));
+  }
+
+  private boolean wouldGetNoPod(MemberView member) {
+    return situation.facts().podRejection().isPresent()
+        && (member.pod().isEmpty() || situation.outdated(member));
   }
 
   private boolean servesWithWanted(MemberView member) {

@@ -111,6 +111,10 @@ final class NextSteps {
     if (pod.lacksImage()) {
       return "correct spec.version or spec.image, or add the missing pull Secret";
     }
+    String scheduler = situation.spec().podTemplate().schedulerName();
+    if (pod.waitingWord().equals("Pending") && pod.node().isEmpty() && !scheduler.isEmpty()) {
+      return "check that the scheduler " + scheduler + " runs, or " + CORRECT_SPEC;
+    }
     return switch (pod.waitingWord()) {
       case "Unschedulable" ->
           "uncordon a node or make room on one, or correct spec.resources or spec.podTemplate"

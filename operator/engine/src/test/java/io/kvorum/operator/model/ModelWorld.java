@@ -113,6 +113,7 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
 
   /** Whether a broken pod waits for its image instead of crashing. */
   boolean imageMissing;
+  String rejectedTemplate = "none";
   final Map<String, String> configs = new HashMap<>();
   final Set<String> ordinals = new HashSet<>();
   /** The members whose PVC was retained when they were released. */
@@ -285,7 +286,8 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
         operations.values().stream().filter(operation -> operation.getStatus() == null || !operation.getStatus().phase().isFinal()).toList();
     return new Observation(
         now, cluster, List.copyOf(members.values()), podStates, claimStates, List.copyOf(nodes.values()), open, data, new Observation.Backups(List.copyOf(backups.values()), List.of()), StoreState.UNKNOWN,
-        new Observation.Facts(template, true, config, true, List.of(), Certificates.NONE, true, 0), inventory())
+        new Observation.Facts(template, true, config, true, List.of(), Certificates.NONE, true, 0, false, List.of(), "", false, Optional.empty(),
+            Optional.of("no RuntimeClass").filter(_ -> template.equals(rejectedTemplate))), inventory())
         .withPlacement(scheduler.map(ModelScheduler::observe).orElse(Placement.NONE));
   }
 
@@ -296,7 +298,7 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
 
   @Override
   public Revision wanted() {
-    return new Revision(Map.of("version", cluster.acceptedVersion(), "template", templateIsTls ? "" : template, "config", config), "");
+    return new Revision(Map.of("version", cluster.acceptedVersion(), "template", templateIsTls ? "" : template, "config", config), templateIsTls ? "" : template);
   }
 
   @Override
@@ -434,6 +436,9 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
   public void startPod(Action.StartPod action) {
     collectClaims();
     if (pods.containsKey(action.member()) || !members.containsKey(action.member()) || !claims.containsKey(action.member())) {
+      return;
+    }
+    if (templateHash(revisionOf(action.member())).equals(rejectedTemplate)) {
       return;
     }
     Claim claim = claims.get(action.member());

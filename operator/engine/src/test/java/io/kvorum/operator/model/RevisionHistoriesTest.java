@@ -141,7 +141,9 @@ class RevisionHistoriesTest {
     await(() -> world.running(trial));
     String pod = world.pods.get(trial).uid;
     history.restartOperator();
-    run(400);
+    run(200);
+    world.config = "unrelated to the image";
+    run(200);
 
     assertThat(world.pods.get(trial).uid).isEqualTo(pod);
     assertThat(condition("RevisionProven").reason()).isEqualTo("TrialFailed");
@@ -155,6 +157,20 @@ class RevisionHistoriesTest {
     assertThat(events("RolloutCompleted")).isZero();
     revert.run();
     settle();
+  }
+
+  @Test
+  void theMemberOnTrialGetsAPodWhileTheApiServerRejectsTheSpec() {
+    start(SEED, 3);
+    history.breakTemplate();
+    String trial = awaitTrial();
+    history.breakTemplate();
+    world.rejectedTemplate = world.template;
+    world.pods.remove(trial);
+    await(() -> world.running(trial));
+    String pod = world.pods.get(trial).uid;
+    run(200);
+    assertThat(world.pods.get(trial).uid).isEqualTo(pod);
   }
 
   @Test
