@@ -96,7 +96,7 @@ rules:
   resources: [persistentvolumes]
   verbs: [get, list, watch]
 - apiGroups: [storage.k8s.io]
-  resources: [storageclasses, csidrivers]
+  resources: [storageclasses, volumeattributesclasses, csidrivers]
   verbs: [get]
 - apiGroups: [apiextensions.k8s.io]
   resources: [customresourcedefinitions]

@@ -167,7 +167,7 @@ rules:
   resources: [persistentvolumes]
   verbs: [get, list, watch]
 - apiGroups: [storage.k8s.io]
-  resources: [storageclasses, csidrivers]
+  resources: [storageclasses, volumeattributesclasses, csidrivers]
   verbs: [get]
 ---
 # Source: kvorum/templates/webhook.yaml

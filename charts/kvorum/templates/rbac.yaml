@@ -15,7 +15,7 @@ rules:
   resources: [persistentvolumes]
   verbs: [get, list, watch]
 - apiGroups: [storage.k8s.io]
-  resources: [storageclasses, csidrivers]
+  resources: [storageclasses, volumeattributesclasses, csidrivers]
   verbs: [get]
 {{- if eq (include "kvorum.updatesCrds" .) "true" }}
 - apiGroups: [apiextensions.k8s.io]

@@ -107,7 +107,11 @@ final class BaseObjects {
       return;
     }
     var change = claim.getStatus().getModifyVolumeStatus();
-    if (!wanted.equals(claim.getSpec().getVolumeAttributesClassName())) {
+    boolean differs = !wanted.equals(claim.getSpec().getVolumeAttributesClassName());
+    if (differs && StorageClasses.lacksAttributesClass(client, cluster)) {
+      String why = "the VolumeAttributesClass " + wanted + " does not exist; create it, or correct spec.storage.volumeAttributesClassName";
+      refusals.note(new Refusal(RefusalTracker.name(claim), false, EventReason.OBJECT_REFUSED, why));
+    } else if (differs) {
       writes.merge(claim, Map.of("spec", Map.of("volumeAttributesClassName", wanted)));
     } else if (change != null && wanted.equals(change.getTargetVolumeAttributesClassName()) && !"InProgress".equals(change.getStatus())) {
       String why = "the change to the VolumeAttributesClass " + wanted + " is " + change.getStatus() + "; check that the class exists, and see the PVC's Events";

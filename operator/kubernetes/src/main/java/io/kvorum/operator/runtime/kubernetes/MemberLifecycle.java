@@ -69,8 +69,11 @@ final class MemberLifecycle {
             claim));
     if (existingClaim.isEmpty()) {
       // The PVC comes first, because a member without one counts as having lost its data.
-      writes.create(
-          Storage.claim(cluster, action.member(), claim, cluster.getSpec().storage().size()));
+      var pvc = Storage.claim(cluster, action.member(), claim, cluster.getSpec().storage().size());
+      if (StorageClasses.lacksAttributesClass(client, cluster)) {
+        pvc.getSpec().setVolumeAttributesClassName(null);
+      }
+      writes.create(pvc);
     }
     writes.create(member);
     existingClaim.flatMap(reader::claimNamed).ifPresent(adopter::takeBack);

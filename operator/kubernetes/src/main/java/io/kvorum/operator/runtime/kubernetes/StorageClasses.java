@@ -1,11 +1,14 @@
 package io.kvorum.operator.runtime.kubernetes;
 
+import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.LabelSelectorBuilder;
 import io.fabric8.kubernetes.api.model.LabelSelectorRequirement;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodBuilder;
 import io.fabric8.kubernetes.api.model.TopologySpreadConstraint;
+import io.fabric8.kubernetes.api.model.storage.StorageClass;
+import io.fabric8.kubernetes.api.model.storage.VolumeAttributesClass;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.operator.crd.KvorumCluster;
@@ -69,14 +72,25 @@ final class StorageClasses {
                     differs(cluster, claim)
                         || claim.getStatus() == null
                         || "Pending".equals(claim.getStatus().getPhase()));
-    if (wanted == null || wanted.isEmpty() || !needed) {
+    return needed && isMissing(client, StorageClass.class, wanted);
+  }
+
+  /** A PVC with a VolumeAttributesClass that does not exist would never get a volume. */
+  static boolean lacksAttributesClass(KubernetesClient client, KvorumCluster cluster) {
+    String wanted = cluster.getSpec().storage().volumeAttributesClassName();
+    return isMissing(client, VolumeAttributesClass.class, wanted);
+  }
+
+  private static boolean isMissing(
+      KubernetesClient client, Class<? extends HasMetadata> kind, String wanted) {
+    if (wanted == null || wanted.isEmpty()) {
       return false;
     }
     if (!wanted.matches("[a-z0-9]([-.a-z0-9]*[a-z0-9])?")) {
-      return true; // No StorageClass has such a name, and it must not become part of a URL.
+      return true; // No class has such a name, and it must not become part of a URL.
     }
     try {
-      return client.storage().v1().storageClasses().withName(wanted).get() == null;
+      return client.resources(kind).withName(wanted).get() == null;
     } catch (KubernetesClientException e) {
       if (e.getCode() == HttpURLConnection.HTTP_FORBIDDEN) {
         return false; // Without the right to ask, the new member's pending PVC shows it.

@@ -149,6 +149,14 @@ class PlacementIT extends ApiServerFixture {
     join(1);
     await(() -> "Bound".equals(claim().getStatus().getPhase()));
     String template = runtime.surroundings().facts().templateHash();
+    add(
+        """
+        apiVersion: storage.k8s.io/v1
+        kind: VolumeAttributesClass
+        metadata: {name: fast}
+        driverName: disk.example
+        parameters: {iops: "6000"}
+        """);
     spec("replicas: 3", ", volumeAttributesClassName: fast");
     pass();
     create("kv-1", 1);
@@ -163,6 +171,18 @@ class PlacementIT extends ApiServerFixture {
         "{modifyVolumeStatus: {status: Infeasible, targetVolumeAttributesClassName: fast}}");
     pass();
     assertThat(runtime.refusals()).singleElement().asString().contains("fast", "Infeasible");
+  }
+
+  @Test
+  void aMistypedVolumeAttributesClassReachesNoPvc() {
+    spec("replicas: 3", ", volumeAttributesClassName: slwo");
+    nodes("a1");
+    join(1);
+    await(() -> "Bound".equals(claim().getStatus().getPhase()));
+    pass();
+
+    assertThat(claim().getSpec().getVolumeAttributesClassName()).isNull();
+    assertThat(runtime.refusals()).singleElement().asString().contains("slwo does not exist");
   }
 
   @Test
