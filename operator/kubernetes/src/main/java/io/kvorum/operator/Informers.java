@@ -209,6 +209,11 @@ public final class Informers implements Caches {
   }
 
   @Override
+  public Optional<Node> node(String name) {
+    return nodes.get(new ResourceID(name));
+  }
+
+  @Override
   public List<KvorumOperation> operations(String namespace, String cluster) {
     return ofCluster(operations, namespace, cluster);
   }

@@ -5,10 +5,8 @@ import com.fasterxml.jackson.annotation.JsonIncludeProperties;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.deser.std.StringDeserializer;
 import com.fasterxml.jackson.databind.module.SimpleModule;
-import com.fasterxml.jackson.databind.util.StdConverter;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.ContainerState;
 import io.fabric8.kubernetes.api.model.ContainerStatus;
@@ -17,7 +15,6 @@ import io.fabric8.kubernetes.api.model.NodeCondition;
 import io.fabric8.kubernetes.api.model.NodeStatus;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.PersistentVolume;
-import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodCondition;
 import io.fabric8.kubernetes.api.model.PodSpec;
 import io.fabric8.kubernetes.api.model.PodStatus;
@@ -25,10 +22,7 @@ import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumMember;
 import java.io.IOException;
-import java.lang.ref.WeakReference;
 import java.util.List;
-import java.util.Map;
-import java.util.WeakHashMap;
 
 /**
  * Reduces the objects of informers while they are parsed, so that no page of a list holds them
@@ -54,33 +48,16 @@ public final class ReducedObjects {
   })
   private interface UsedFields {}
 
-  @JsonDeserialize(converter = SharedParts.class)
-  private interface AgentPod {}
-
-  /** The pods of a workload share their equal parts, so no reader may change them. */
-  private static final class SharedParts extends StdConverter<Pod, Pod> {
-    private final Map<Object, WeakReference<Object>> parts = new WeakHashMap<>();
-
-    @Override
-    public Pod convert(Pod pod) {
-      ObjectMeta about = pod.getMetadata();
+  private static void reduceAgentPod(Object part) {
+    if (part instanceof ObjectMeta about) {
       about.getAnnotations().keySet().removeIf(key -> !key.startsWith(Api.GROUP + "/"));
-      about.setAnnotations(shared(about.getAnnotations()));
-      about.setLabels(shared(about.getLabels()));
-      about.setOwnerReferences(shared(about.getOwnerReferences()));
-      if (pod.getSpec() != null) { // The bookmark of a watch may have none.
-        pod.getSpec().getVolumes().removeIf(volume -> volume.getSecret() == null);
-      }
-      pod.setSpec(shared(pod.getSpec()));
-      pod.setStatus(shared(pod.getStatus()));
-      return pod;
+    } else if (part instanceof PodSpec spec) {
+      spec.getVolumes().removeIf(volume -> volume.getSecret() == null);
     }
+  }
 
-    @SuppressWarnings("unchecked") // Equal parts have the same type.
-    private synchronized <T> T shared(T part) {
-      Object known = parts.computeIfAbsent(part, WeakReference::new).get();
-      return known == null ? part : (T) known;
-    }
+  private static ObjectMapper sharing(SharedParts parts) {
+    return mapper(false).registerModule(new SimpleModule().setDeserializerModifier(parts));
   }
 
   @SuppressWarnings("serial")
@@ -105,7 +82,7 @@ public final class ReducedObjects {
   /** Returns the serialization for the informers of nodes and of the clusters' objects. */
   public static KubernetesSerialization ofClusters() {
     ObjectMapper mapper =
-        mapper(false)
+        sharing(new SharedParts(_ -> {}))
             .addMixIn(NodeStatus.class, UsedFields.class)
             .addMixIn(NodeCondition.class, UsedFields.class)
             .addMixIn(PersistentVolume.class, OnlyMetadata.class)
@@ -116,7 +93,7 @@ public final class ReducedObjects {
 
   /** Returns the serialization for the informer of injected pods. */
   public static KubernetesSerialization ofAgentPods() {
-    ObjectMapper mapper = mapper(false).addMixIn(Pod.class, AgentPod.class);
+    ObjectMapper mapper = sharing(new SharedParts(ReducedObjects::reduceAgentPod));
     List.of(PodSpec.class, PodStatus.class, PodCondition.class)
         .forEach(part -> mapper.addMixIn(part, UsedFields.class));
     List.of(Container.class, ContainerStatus.class, ContainerState.class)

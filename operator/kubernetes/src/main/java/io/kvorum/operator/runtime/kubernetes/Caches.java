@@ -34,6 +34,10 @@ public interface Caches {
   /** Of their status, they have only the type and status of each condition. */
   List<Node> nodes();
 
+  default Optional<Node> node(String name) {
+    return nodes().stream().filter(node -> node.getMetadata().getName().equals(name)).findFirst();
+  }
+
   /** The resourceVersion of the object of this name, or "" if there is none. It is empty if no informer watches the kind. */
   Optional<String> version(HasMetadata object);
 

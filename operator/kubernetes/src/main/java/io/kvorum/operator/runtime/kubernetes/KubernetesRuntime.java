@@ -97,6 +97,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
   private List<PersistentVolumeClaim> seenClaims = List.of();
   private Optional<Boolean> seenAuth = Optional.empty();
   private Observation lastRead;
+  private boolean fewNodes;
   private Optional<Map<String, String>> readVersions = Optional.empty();
 
   /** Which cluster. */
@@ -195,7 +196,9 @@ public final class KubernetesRuntime implements ClusterRuntime {
     seenClaims = reader.claims(cluster, members);
     String template = TemplateHash.of(cluster, rollouts.defaults());
     outdatedPods = podStates.stream().filter(pod -> !pod.templateHash().equals(template)).map(PodState::member).collect(Collectors.toSet());
-    List<NodeState> nodes = Surroundings.nodes(reader.nodes(), podStates, cluster.getSpec().podTemplate().tolerations());
+    List<Node> all = reader.nodes();
+    fewNodes = all.size() <= FEW_NODES;
+    List<NodeState> nodes = Surroundings.nodes(all, podStates, cluster.getSpec().podTemplate().tolerations());
     lastRead = new Observation(
         installation.clock().instant(), cluster, members, podStates, reader.claimStates(cluster, members, seenClaims, podStates, nodes), nodes, reader.operations(),
         reports(), reader.backups(installation.restoreSources()), StoreState.UNKNOWN, facts(pods, seenClaims), AdoptionAnnotations.inventory(cluster, members, seenClaims, adopter.isOrphaned(cluster, members)))
@@ -214,12 +217,12 @@ public final class KubernetesRuntime implements ClusterRuntime {
     Map<String, String> readSecrets = secrets.lastReadVersions();
     secrets.useCached(caches.secrets(target.namespace(), target.name()));
     certificates.read(cluster, MemberPod.directMounts(pods()));
-    List<Node> all = reader.nodes();
-    List<NodeState> nodes = Surroundings.nodes(all, lastRead.pods(), cluster.getSpec().podTemplate().tolerations());
+    List<Node> own = lastRead.nodes().stream().flatMap(node -> caches.node(node.name()).stream()).toList();
+    List<NodeState> nodes = Surroundings.nodes(own, lastRead.pods(), cluster.getSpec().podTemplate().tolerations());
     Observation seen = new Observation(
         now, cluster, members, lastRead.pods(), reader.claimStates(cluster, members, seenClaims, lastRead.pods(), nodes), nodes, reader.operations(),
         lastRead.data(), reader.backups(installation.restoreSources()), StoreState.UNKNOWN, lastRead.facts(), lastRead.inventory())
-        .withPlacement(all.size() <= FEW_NODES ? placement(pods()) : lastRead.placement());
+        .withPlacement(fewNodes ? placement(pods()) : lastRead.placement());
     // The plan does not show what applyBase would make of these.
     boolean same = secrets.lastReadVersions().equals(readSecrets) && seen.claims().equals(lastRead.claims()) && seen.placement().reachable().equals(lastRead.placement().reachable());
     return Optional.of(seen).filter(_ -> same && seen.operations().isEmpty());
