@@ -53,7 +53,8 @@ class PurityTest {
 
   @Test
   void packagesFormNoCircles() {
-    assertThat(List.of("api", "crd", "plan", "engine", "console", "runtime.kubernetes", "runtime.local", "plugin", "process"))
+    assertThat(CLASSES.containPackage("io.kvorum.operator.api")).as("the operator has the deprecated records").isFalse();
+    assertThat(List.of("crd", "plan", "engine", "console", "runtime.kubernetes", "runtime.local", "plugin", "process"))
         .as("a package of each module is checked").allMatch(name -> CLASSES.containPackage("io.kvorum.operator." + name));
     slices().matching("io.kvorum.(**)").should().beFreeOfCycles().check(CLASSES);
   }
