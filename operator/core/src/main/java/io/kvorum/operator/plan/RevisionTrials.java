@@ -270,7 +270,7 @@ public record RevisionTrials(
                 + "; until a member has served with it, all other pods, agents and Jobs get the"
                 + " last revision that served, with version "
                 + trial.servedVersion()
-                + "; if that revision cannot run any more, force the change: kubectl annotate"
+                + "; only if the old revision cannot run, force the change: kubectl annotate"
                 + " --overwrite -n "
                 + metadata.getNamespace()
                 + " kvorumcluster "
