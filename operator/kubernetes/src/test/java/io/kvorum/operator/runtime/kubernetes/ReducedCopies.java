@@ -10,6 +10,7 @@ import io.fabric8.kubernetes.client.http.Interceptor;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.kvorum.operator.ReducedObjects;
 import java.util.List;
+import java.util.Map;
 
 /** Gives tests the objects as informers have them, and fails a request that writes one back. */
 final class ReducedCopies implements Interceptor {
@@ -26,7 +27,7 @@ final class ReducedCopies implements Interceptor {
   }
 
   private static <T extends HasMetadata> T marked(T object) {
-    object.getMetadata().setAdditionalProperty(MARK, true);
+    object.getMetadata().setAdditionalProperties(Map.of(MARK, true));
     return object;
   }
 
