@@ -54,7 +54,9 @@ export class KeysPage {
       }
     }
     if (before.key !== route.key || before.revision !== route.revision || before.from !== route.from) {
-      this.#turn(route.key ? new Entry(this.#app, this.#path, route, () => this.#read(this.#route)) : null);
+      // A restore changes no deletion, and a new search would move the rows while the user picks the next key.
+      const changed = () => this.#route.deleted || this.#read(this.#route);
+      this.#turn(route.key ? new Entry(this.#app, this.#path, route, changed) : null);
     }
     this.#app.changed();
   }
