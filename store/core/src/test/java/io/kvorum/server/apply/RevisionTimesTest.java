@@ -61,7 +61,7 @@ class RevisionTimesTest {
   void aFullIndexForgetsTheOldestTimes() {
     writeAt(LongStream.rangeClosed(1, 2 * RevisionTimes.SPANS_MAX).toArray());
     assertThat(times.takeUnsaved(revision).size()).isLessThanOrEqualTo(RevisionTimes.SPANS_MAX);
-    long oldest = revision - RevisionTimes.SPANS_MAX * 3 / 4 + 1;
+    long oldest = (long) revision - RevisionTimes.SPANS_MAX * 3 / 4 + 1;
     assertThat(times.secondOf(oldest)).isEqualTo(oldest);
     assertThat(times.secondOf(oldest - 1)).isZero();
     assertThat(times.secondOf(1)).isZero();
