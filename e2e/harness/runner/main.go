@@ -34,7 +34,7 @@ versions of all end-to-end suites. Without a name it runs the end-to-end suites 
   --since COMMIT       test the changes since COMMIT (default: origin/main, or else the last release)
   --test-log FILE      check the output of a ./mvnw test that has passed, instead of running it
   --logs DIR           keep each step's log in DIR (default: a temporary folder, kept after a failure)
-  --cores N            how many cores the steps may share (default: all; with "all", one step runs at a time)
+  --cores N            how many cores the steps may share (default: all; with "full", 1.5 times as many; with "all", one step runs at a time)
   --missing-packages   print the Debian packages that the suites need and this machine lacks, and run nothing
 
   KVORUM_BIN   the program under test, such as the native executable (default: the JVM build)
@@ -118,6 +118,10 @@ func parse(args []string) (settings, error) {
 	}
 	if s.cores <= 0 && !s.long {
 		s.cores = float64(runtime.NumCPU())
+		if s.journaled {
+			// Most steps wait for elections, leases or pods during half of their time.
+			s.cores *= 1.5
+		}
 	}
 	return s, nil
 }

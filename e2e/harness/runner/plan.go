@@ -94,7 +94,7 @@ func newPlan(s settings) plan {
 				needs: append([]string{"build-" + lastRelease}, builtWithGo...), cores: 2, jvm: quick},
 		}},
 		{"planted", extended, "the history checker finds bugs that are planted in the server", []step{
-			{name: "planted-bugs", run: `go run ./reliability/histories/planted -server "$JVM_BUILD/bin/kvorum" ` + pick(s, "-only lease", ""), needs: builtWithGo, requires: faultPrograms, cores: 1.2},
+			{name: "planted-bugs", run: `go run ./reliability/histories/planted -server "$JVM_BUILD/bin/kvorum" ` + pick(s, "-only lease", ""), needs: builtWithGo, requires: faultPrograms, cores: 1},
 		}},
 		{"apiserver", kubernetes, "kube-apiserver runs on Kvorum; the operator runs on an API server", []step{
 			{name: "apiserver", run: `./with-cluster.sh ENDPOINTS "$SERVER" 3 kubernetes/k8s/control-plane.sh smoke operator`, needs: builtWithPlane,
@@ -186,14 +186,14 @@ func newPlan(s settings) plan {
 		{"faults", extended, "no acknowledged write is lost at any fail point", []step{
 			{name: "faults", run: `go run ./reliability/faults -server "$SERVER" -seed "$SEED" ` + pick(s,
 				"-rounds 8 -points mvcc.seal.after-rename,raft.node.after-checkpoint,raft.log.before-delete,raft.log.before-write",
-				`-rounds 400 -points "$(grep -v '^#' reliability/faults/points | paste -sd,)"`), needs: builtWithGo, cores: 1.2, jvm: quick},
+				`-rounds 400 -points "$(grep -v '^#' reliability/faults/points | paste -sd,)"`), needs: builtWithGo, cores: 1, jvm: quick},
 		}},
 		{"release", packaging, "a release serves, installs and resolves outside the checkout", []step{
 			release(s),
 			{name: "image-archives", run: "python3 -B release/images_test.py", requires: []requirement{gcc, python}, cores: 1},
 		}},
 		{"docker", packaging, "the README's Docker command and the examples of the manual work with Docker and Podman, in namespaces of their own and without pulling an image", []step{
-			{name: "docker", run: "tools/docker/run.py", needs: built, cores: 2,
+			{name: "docker", run: "tools/docker/run.py", needs: built, cores: 1,
 				requires: []requirement{root, curl, debianKeys, debootstrap, dockerd, dockerPlugins, ip, podman, python, skopeo, slirp}},
 		}},
 		{"kubeadm", longRun, "a kubeadm control plane moves to Kvorum, survives faults, and moves back", []step{
@@ -301,6 +301,9 @@ func scenarioGroups(s settings) []step {
 			if g.Name == "backups" {
 				group.needs = append([]string{"s3-server"}, group.needs...)
 			}
+			if g.Name == "rollouts-4" {
+				group = group.coveredBy("operator-rollouts-20")
+			}
 			if g.Name == "rollback" {
 				group.needs = append([]string{"images-" + lastRelease}, group.needs...)
 			}
@@ -322,7 +325,7 @@ func release(s settings) step {
 		requires = append([]requirement{root, debianKeys, debootstrap}, requires...)
 	}
 	// The workflow package.yml checks the native archive, and the other architecture on a machine of its own.
-	return step{name: "release", run: "release/run.sh " + pick(s, "", "all"), needs: builtWithPlane, requires: requires, cores: 2,
+	return step{name: "release", run: "release/run.sh " + pick(s, "", "all"), needs: builtWithPlane, requires: requires, cores: 1,
 		skips: `^(native_archive|emulated): `}
 }
 
@@ -333,7 +336,7 @@ func mixed(name, tests string) step {
 
 func histories(s settings) []step {
 	history := func(name, flags string) step {
-		return step{name: name, run: `go run ./reliability/histories -server "$SERVER" ` + flags, needs: builtWithGo, requires: faultPrograms, cores: 1.2}
+		return step{name: name, run: `go run ./reliability/histories -server "$SERVER" ` + flags, needs: builtWithGo, requires: faultPrograms, cores: 1}
 	}
 	return onlyLong(s, []step{history("histories", `-members 3 -seed "$SEED" -faults `+pick(s, "26", "1000")),
 		// Of two consecutive clusters, one has --wal-dir.
@@ -351,7 +354,7 @@ const shortDisasters = "kvorum/1/1/auth,upgrade,roll-back:source,restore:time,fa
 	"etcd/1/3/open,kill:source,partition:members,compact,replace-member:standby,reseed+kill-standby,promote:planned"
 
 func disasters(s settings) step {
-	return step{name: "disasters", needs: append([]string{"build-" + lastRelease}, builtWithEtcd...), cores: 1.2, jvm: quick,
+	return step{name: "disasters", needs: append([]string{"build-" + lastRelease}, builtWithEtcd...), cores: 1, jvm: quick,
 		run: goTest + `./reliability/disasters -parallel 2 -server "$SERVER" -peers "$PEERS_BIN" -logs "$WORK" -seed "$SEED" ` +
 			`-old "$(reliability/roll/build.sh ` + lastRelease + `)" ` + pick(s, "-steps '"+shortDisasters+"'", "-disasters 300")}
 }
@@ -379,7 +382,7 @@ func migration(s settings) []step {
 	}
 	standby := func(name, peers, etcd string) step {
 		return step{name: name, run: goTest + `./compatibility/mixed -run '^TestStandbyReplacesEtcd' -server "$SERVER" -peers ` + peers,
-			needs: append([]string{etcd}, builtWithGo...), cores: 1.2, jvm: recorded}
+			needs: append([]string{etcd}, builtWithGo...), cores: 1, jvm: recorded}
 	}
 	steps := onlyLong(s,
 		[]step{from("migration", `"$PEERS_BIN"`, "etcd"), convert("conversion", `"$PEERS_BIN"`, "etcd").coveredBy("mixed-conversions"), standby("standby", `"$PEERS_BIN"`, "etcd")},
@@ -412,7 +415,7 @@ func startup(name, flags string, more ...requirement) step {
 
 func upgrade(release string) step {
 	return step{name: "upgrade-from-" + release, run: "reliability/roll/since.sh " + release + ` "$SERVER"`, needs: append([]string{"build-" + release}, builtWithEtcd...),
-		requires: []requirement{python}, cores: 1.2, jvm: quick}
+		requires: []requirement{python}, cores: 1, jvm: quick}
 }
 
 func application(name string) step {

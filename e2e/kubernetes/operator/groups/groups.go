@@ -27,11 +27,8 @@ func All() []Group {
 		{"deleted-node", 3, 420 * time.Second, [][][]string{
 			{{"install", "damage-a-volume", "delete-a-node"}},
 		}},
-		{"abandoned-node", 3, 390 * time.Second, [][][]string{
-			{{"install", "hibernate", "abandon-a-node"}},
-		}},
-		{"deleted-objects", 1, 330 * time.Second, [][][]string{
-			{{"install", "deleted-objects"}},
+		{"abandoned-node", 3, 540 * time.Second, [][][]string{
+			{{"install", "deleted-objects", "hibernate", "abandon-a-node"}},
 		}},
 		{"updates", 3, 360 * time.Second, [][][]string{
 			{{"install", "configuration", "operator-killed", "operator-upgraded", "namespaces", "gone"}},
@@ -89,17 +86,13 @@ func All() []Group {
 			{{"install-operator"}},
 			{{"slow-start"}, {"slow-restore"}},
 		}},
-		{"spread", 3, 420 * time.Second, [][][]string{
-			{{"install-operator", "spread-by-restart"}},
+		{"spread", 3, 720 * time.Second, [][][]string{
+			{{"install-operator", "pod-policy", "autoscaler", "spread-by-restart", "spread-by-replacement"}},
 		}},
-		{"spread-local-volumes", 3, 330 * time.Second, [][][]string{
-			{{"install-operator", "spread-by-replacement"}},
-		}},
-		{"status", 1, 390 * time.Second, [][][]string{
-			{{"install-operator", "true-status"}},
-		}},
-		{"platforms", 3, 270 * time.Second, [][][]string{
-			{{"install-operator", "pod-policy", "autoscaler"}},
+		{"status", 1, 600 * time.Second, [][][]string{
+			{{"install-operator"}},
+			{{"deleted-volume-in-a-trial"}, {"workload-changes"}},
+			{{"true-status"}},
 		}},
 		{"volumes", 1, 330 * time.Second, [][][]string{
 			{{"install-operator"}},
@@ -110,9 +103,6 @@ func All() []Group {
 		}},
 		{"deleted-volumes", 3, 420 * time.Second, [][][]string{
 			{{"install", "deleted-volumes", "deleted-volumes-scale-down"}},
-		}},
-		{"two-mistakes", 1, 270 * time.Second, [][][]string{
-			{{"install-operator", "deleted-volume-in-a-trial"}},
 		}},
 		{"standby", 1, 420 * time.Second, [][][]string{
 			{{"install-operator"}},
@@ -132,9 +122,6 @@ func All() []Group {
 		}},
 		{"rollback", 1, 420 * time.Second, [][][]string{
 			{{"rollback"}},
-		}},
-		{"workloads", 1, 360 * time.Second, [][][]string{
-			{{"install-operator", "workload-changes"}},
 		}},
 		{"native", 1, 20 * time.Minute, [][][]string{
 			{{"install", "native", "certificates", "inject", "discovery"}},
