@@ -136,6 +136,16 @@ class UndoCommandTest {
   }
 
   @Test
+  void theSavedChangesOfAnotherPrefixAreNeitherWrittenNorDeleted() throws Exception {
+    String output = interrupted();
+    world.compact();
+    assertThat(world.runPrinted(output.replace(" p/ ", " q/ ")).error(2)).contains("--plan");
+    assertHolds("p/", "{p/b=bad, p/c=3}");
+    world.runPrinted(output).error(0);
+    assertHolds("p/", GOOD);
+  }
+
+  @Test
   void theReverseOfAContinuedRunCoversItsFirstPart() throws Exception {
     String output = interrupted();
     String preview = world.runPrinted(world.runPrinted(output).output()).output();
@@ -157,8 +167,13 @@ class UndoCommandTest {
     String undo = "undo q/ --prefix --apply --rev=" + good;
     assertThat(world.run(undo).error(1)).contains("--max-txn-ops");
     assertHolds("q/", "{}");
-    assertThat(world.run(undo + " --max-txn-ops=20").error(3)).contains("--max-request-bytes");
+    CommandRun split = world.run(undo + " --max-txn-ops=20");
+    assertThat(split.error(3)).contains("--max-request-bytes");
     assertThat(world.values("q/", 0).keySet()).hasSize(20).doesNotContain(large);
+    // The saved changes are now the last copy of the large value.
+    world.compact();
+    String untilDone = split.out().substring(0, split.out().indexOf("Done."));
+    assertThat(world.runPrinted(untilDone).error(3)).contains("--max-request-bytes", ".plan");
   }
 
   @Test

@@ -8,8 +8,6 @@ import io.kvorum.client.Address;
 import io.kvorum.client.BlockingWatch;
 import io.kvorum.client.PointInTime;
 import io.kvorum.client.WatchEnd;
-import io.kvorum.protocol.etcdserverpb.KVGrpc;
-import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.etcdserverpb.WatchGrpc;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
@@ -67,8 +65,7 @@ public final class HistoryCommand extends ClientCommand {
     json = new JsonList(printer, "events", "\n");
     long compacted = 0;
     try (Session session = open()) {
-      var probe = RangeRequest.newBuilder().setKey(range.key()).setCountOnly(true).build();
-      var now = session.call(Kind.LINEARIZABLE_READ, KVGrpc.getRangeMethod(), probe).getHeader();
+      var now = session.header(range);
       timeSources.addAll(session.endpoints());
       var member = session.connection(session.lastUsed);
       for (first = Math.max(1, first); first <= now.getRevision(); compacted = first) {

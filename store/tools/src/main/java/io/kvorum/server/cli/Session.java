@@ -26,6 +26,7 @@ import io.kvorum.client.TransportErrors;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
+import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.health.HealthCheckRequest;
 import io.kvorum.protocol.health.HealthGrpc;
 import io.kvorum.server.config.GoSyntax;
@@ -175,8 +176,13 @@ public final class Session implements AutoCloseable {
 
   /** Returns the cluster's revision. It needs permission only for the range. */
   public long revision(KeyRange range) throws IOException, InterruptedException {
+    return header(range).getRevision();
+  }
+
+  /** Returns the header of a linearizable read in the range. */
+  public ResponseHeader header(KeyRange range) throws IOException, InterruptedException {
     RangeRequest first = RangeRequest.newBuilder().setKey(range.key()).setCountOnly(true).build();
-    return call(Kind.LINEARIZABLE_READ, KVGrpc.getRangeMethod(), first).getHeader().getRevision();
+    return call(Kind.LINEARIZABLE_READ, KVGrpc.getRangeMethod(), first).getHeader();
   }
 
   /** Prefers an endpoint that has not failed yet, so that a fast but isolated member is skipped. */

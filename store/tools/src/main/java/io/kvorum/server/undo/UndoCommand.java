@@ -82,7 +82,7 @@ public final class UndoCommand extends ClientCommand {
   @Option(names = "--scratch", paramLabel = "DIR", description = "directory for temporary files")
   private Path scratch = Path.of(System.getProperty("java.io.tmpdir"));
 
-  @Mixin private KeptPlan kept;
+  @Mixin private SavedPlan kept;
   @Mixin private SavedStore saved;
   private ConnectionOptions other;
   private CommandText commands;
@@ -118,7 +118,7 @@ public final class UndoCommand extends ClientCommand {
     refuse(other.given().lacksPassword(), "--from-user needs --from-password-file");
     continued = kept.file != null;
     refuse(
-        kept.isForeign() || (continued && (!apply || base == 0)),
+        continued && (!apply || base == 0),
         "use --plan only in the command that an interrupted run has printed");
     Clock clock = Clock.system(ZoneId.systemDefault());
     long millis =
@@ -128,9 +128,14 @@ public final class UndoCommand extends ClientCommand {
         Session origin = remote ? open(other.given()) : session;
         ScratchDirectory temporary = ScratchDirectory.create(scratch, "undo", shell.err());
         SavedStore store = saved) {
-      long began = session.revision(target);
+      var header = session.header(target);
+      long began = header.getRevision();
       refuse(base > began, "--base-rev is ahead of this cluster, which is at revision " + began);
       base = base == 0 ? began : base;
+      refuse(
+          !kept.bindTo(header.getClusterId(), target, base),
+          "--plan is not of this cluster, KEY and --base-rev; use the command that its run"
+              + " printed");
       String name = own ? "the history" : "the other cluster";
       Source source =
           files > 0
@@ -144,7 +149,11 @@ public final class UndoCommand extends ClientCommand {
       report.say(chosen + ", time " + at, "time", source.timeMillis() > 0 ? at : null);
       restore(
           session, source, own, Files.createTempFile(temporary.directory(), "plan", ""), report);
-      kept.delete();
+      if (report.count(Action.OVERSIZED) > 0 && kept.exists()) {
+        warn("the changes stay in " + kept.file + "; raise the limit and continue, or delete it");
+      } else {
+        kept.delete();
+      }
       warnOf(report.count(Action.LEASED), "they have or had a lease; see --leases");
       warnOf(report.count(Action.CONFLICT), "they were written after revision " + base);
       warnOf(report.count(Action.OVERSIZED), "the server's --max-request-bytes is too low");
