@@ -25,6 +25,7 @@ func isReadme(s scenario) bool { return s.name == "readme" }
 type instructions struct {
 	commands    []string
 	cluster     string
+	transfer    string
 	podTemplate string
 }
 
@@ -38,10 +39,10 @@ func readInstructions(root string) (instructions, error) {
 	_, section, _ := strings.Cut(string(text), "\n## On Kubernetes\n")
 	section, _, _ = strings.Cut(section, "\n## ")
 	blocks := fencedBlock.FindAllStringSubmatch(section, -1)
-	if len(blocks) != 3 {
-		return instructions{}, fmt.Errorf(`the README's section "On Kubernetes" has %d code blocks, but the scenario runs three: commands, a cluster and a pod template`, len(blocks))
+	if len(blocks) != 4 {
+		return instructions{}, fmt.Errorf(`the README's section "On Kubernetes" has %d code blocks, but the scenario runs four: commands, a cluster, a leader transfer and a pod template`, len(blocks))
 	}
-	return instructions{strings.Split(strings.TrimSpace(blocks[0][1]), "\n"), blocks[1][1], blocks[2][1]}, nil
+	return instructions{strings.Split(strings.TrimSpace(blocks[0][1]), "\n"), blocks[1][1], blocks[2][1], blocks[3][1]}, nil
 }
 
 // readme follows the README on a node that has no image of Kvorum's version yet, and sets nothing that the README does not.
@@ -73,14 +74,37 @@ func readme(w *world) error {
 			_, err := d.client("put", "--endpoints", "https://demo-client:2379", "put", "shop/web/greeting", "hello")
 			return err
 		},
+		// The night is too far away.
+		func() error {
+			return w.tool("kubectl", "patch", "kvbs/nightly", "--type=merge", "-p", `{"spec": {"schedule": "* * * * *"}}`)
+		},
+		func() error { return d.transfersTo("demo-1", said.transfer) },
 		d.servesThePlugin,
 		func() error { return w.applyAsUser(webDeployment(said.podTemplate)) },
 		func() error { return w.tool("kubectl", "rollout", "status", "deployment/web", "--timeout=4m") },
 		w.servedBySidecars,
 		func() error {
+			return w.tool("kubectl", "wait", "kvbs/nightly", "--for=jsonpath={.status.lastSuccessfulBackup}", "--timeout=3m")
+		},
+		func() error { return w.tool("kubectl", "delete", "kvbs/nightly", "kvo/transfer", "--timeout=2m") },
+		func() error { return w.tool("kubectl", "delete", "kvb", "--all", "--timeout=2m") },
+		func() error {
 			return w.tool("kubectl", "delete", "deployment/web", "--cascade=foreground", "--timeout=2m")
 		},
 		func() error { return w.tool("kubectl", "delete", "kvc/demo", "--cascade=foreground", "--timeout=2m") })
+}
+
+func (d deployed) transfersTo(member, operation string) error {
+	if err := d.applyAsUser(operation); err != nil {
+		return err
+	}
+	if err := d.tool("kubectl", "wait", "kvo/transfer", "--for=jsonpath={.status.phase}=Succeeded", "--timeout=2m"); err != nil {
+		return err
+	}
+	if leader, err := d.agreedLeader(); err != nil || leader != member {
+		return fmt.Errorf("the leader is %q instead of %s (error: %v)", leader, member, err)
+	}
+	return nil
 }
 
 // typeCommand runs a line of the README. kind cannot run here, so the node imports the archive with kind's arguments.
@@ -167,11 +191,11 @@ func (w *world) servedBySidecars() error {
 		})
 }
 
-// kindVolumes offers three volumes of the default storage class. Like those of kind and k3s, they are
+// kindVolumes offers four volumes of the default storage class. Like those of kind and k3s, they are
 // host paths that everyone may write to, and the kubelet does not change their group.
 func (w *world) kindVolumes() error {
 	var yaml strings.Builder
-	for i := range 3 {
+	for i := range 4 {
 		dir := filepath.Join(w.run, "volumes", fmt.Sprint("standard-", i))
 		if err := errors.Join(os.MkdirAll(dir, 0o777), os.Chmod(dir, 0o777)); err != nil {
 			return err

@@ -21,7 +21,7 @@ var scenarios = []scenario{
 	{name: "definitions", nodes: 0, run: definitions, alone: true,
 		shows: "Every validation rule of the CRDs accepts valid objects and rejects invalid ones."},
 	{name: "readme", nodes: 1, run: readme, alone: true,
-		shows: "The README's commands, cluster and pod template, read from the README, give an application its keys and DNS name through the sidecar. The node imports the archives with kind's ctr command."},
+		shows: "The README's commands and resources, read from the README, take a scheduled backup, transfer the leadership, and give an application its keys and DNS name through the sidecar. The node imports the archives with kind's ctr command."},
 	{name: "inject-repair", nodes: 3, run: injectRepair, alone: true,
 		shows: "With the chart's defaults, an application keeps its sidecar and its writes through the drain of the leading operator's node. A drain of all nodes ends. Pods without a working agent are replaced within their budget, or refused."},
 	{name: "pod", nodes: 1, run: pod,
