@@ -13,7 +13,7 @@ trap '"$here/emulators.sh" stop "$dir/emulators"; "$here/s3.sh" stop "$dir"; rm 
 "$here/emulators.sh" start "$dir/emulators"
 . "$dir/emulators/env"
 export no_proxy=127.0.0.1,${no_proxy:-${NO_PROXY:-}}
-report=$root/store/repository/target/surefire-reports/TEST-io.kvorum.server.backup.repository
+report=$root/store/repository/target/surefire-reports/TEST-io.kvorum.server.backup.repository.cloud
 rm -f "$report".*StoreCheck.xml
 "$root/mvnw" -B --no-transfer-progress -q -f "$root/pom.xml" -pl store/repository -am test -Dtest=S3StoreCheck,AzureStoreCheck,GcsStoreCheck -Dsurefire.failIfNoSpecifiedTests=false -Dkvorum.quick.skip=false "$@" || { tail -n 20 "$dir/log"; exit 1; }
 # No test at all would pass, too.

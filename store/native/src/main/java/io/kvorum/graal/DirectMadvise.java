@@ -15,7 +15,7 @@ final class DirectMadvise {
   @CFunction(value = "madvise", transition = CFunction.Transition.TO_NATIVE)
   static native int call(long address, long length, int advice);
 
-  @TargetClass(className = "io.kvorum.mvcc.segment.MemoryAdvice")
+  @TargetClass(className = "io.kvorum.mvcc.segment.disk.MemoryAdvice")
   static final class Advice {
     private Advice() {}
 

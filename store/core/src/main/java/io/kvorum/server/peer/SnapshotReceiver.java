@@ -12,7 +12,7 @@ import io.kvorum.mvcc.IncomingSnapshot;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.SnapshotFiles;
 import io.kvorum.mvcc.WorkStep;
-import io.kvorum.mvcc.segment.NoSpaceException;
+import io.kvorum.mvcc.segment.disk.NoSpaceException;
 import io.kvorum.protocol.internal.MachineState;
 import io.kvorum.protocol.internal.PeerGrpc;
 import io.kvorum.protocol.internal.SnapshotChunk;

@@ -9,6 +9,8 @@ import io.kvorum.server.maintenance.ConversionHashCheck;
 import io.kvorum.server.maintenance.CorruptionCheck;
 import io.kvorum.server.maintenance.PeerHashes;
 import io.kvorum.server.peer.FirstCalls;
+import io.kvorum.server.runtime.directory.ConversionFiles;
+import io.kvorum.server.runtime.directory.StartException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

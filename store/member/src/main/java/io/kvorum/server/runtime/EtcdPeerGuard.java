@@ -9,6 +9,7 @@ import io.kvorum.server.front.HttpResponse;
 import io.kvorum.server.front.HttpRoutes;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.peer.EtcdProbe;
+import io.kvorum.server.runtime.directory.StartException;
 import java.math.BigInteger;
 import java.util.List;
 import java.util.Map;

@@ -13,6 +13,14 @@ import io.kvorum.server.cluster.Members;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.peer.GrpcPeerDirectory;
+import io.kvorum.server.runtime.directory.DataDirectory;
+import io.kvorum.server.runtime.directory.FirstStart;
+import io.kvorum.server.runtime.directory.ForceGuard;
+import io.kvorum.server.runtime.directory.LostDataGuard;
+import io.kvorum.server.runtime.directory.StartException;
+import io.kvorum.server.runtime.directory.StoreChecks;
+import io.kvorum.server.runtime.directory.StoreIdentity;
+import io.kvorum.server.runtime.directory.StoreOpener;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -36,13 +44,6 @@ final class ForcedCluster {
 
   private ForcedCluster() {}
 
-  /** An empty member would tell those that have the data that they were removed. */
-  static StartException withoutData(Path dataDirectory) {
-    return new StartException(
-        "failed to start",
-        "--force-new-cluster cannot be used, because " + dataDirectory + " holds no data. Check --data-dir and its volume, and use the setting only on one member that has the data");
-  }
-
   /** Takes the genesis of a restored directory on which no member has run yet, and which knows of no use of the setting. */
   static void refuseAfterRestore(ServerConfig config, Genesis genesis) throws StartException {
     if (genesis.contacts().size() > 1 && config.cluster().forceNew() && config.cluster().forceNewOnce()) {
@@ -64,7 +65,7 @@ final class ForcedCluster {
       if (ForceGuard.isJoining(config.cluster())) {
         return genesis;
       }
-      throw withoutData(config.dataDir());
+      throw LostDataGuard.forcedWithoutData(config.dataDir());
     }
     if (directory.isFreshlyRestored()) {
       refuseAfterRestore(config, genesis);

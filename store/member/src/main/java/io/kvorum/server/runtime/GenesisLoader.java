@@ -12,6 +12,11 @@ import io.kvorum.server.config.Discovery;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.peer.GrpcPeerDirectory;
+import io.kvorum.server.runtime.directory.DataDirectory;
+import io.kvorum.server.runtime.directory.FirstStart;
+import io.kvorum.server.runtime.directory.ForceGuard;
+import io.kvorum.server.runtime.directory.LostDataGuard;
+import io.kvorum.server.runtime.directory.StartException;
 import java.io.IOException;
 import java.util.Optional;
 
@@ -65,7 +70,7 @@ final class GenesisLoader {
     if (genesis.contacts().size() > 1
         && config.cluster().forceNew()
         && !ForceGuard.isJoining(config.cluster())) {
-      throw ForcedCluster.withoutData(config.dataDir());
+      throw LostDataGuard.forcedWithoutData(config.dataDir());
     }
     return store(genesis);
   }

@@ -11,6 +11,7 @@ import io.kvorum.server.peer.MessageGuard;
 import io.kvorum.server.propose.EntryAdmission;
 import io.kvorum.server.propose.QuorumSpace;
 import io.kvorum.server.propose.SpaceShortage;
+import io.kvorum.server.runtime.directory.WalBudget;
 import java.nio.file.Path;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;

@@ -4,6 +4,7 @@ import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.PeerUrls;
 import io.kvorum.server.config.Discovery;
 import io.kvorum.server.config.ServerConfig;
+import io.kvorum.server.runtime.directory.StartException;
 import java.net.UnknownHostException;
 import java.util.Collections;
 import java.util.List;

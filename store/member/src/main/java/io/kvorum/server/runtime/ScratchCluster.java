@@ -11,6 +11,7 @@ import io.kvorum.server.config.ConfigParser;
 import io.kvorum.server.config.FlagTable;
 import io.kvorum.server.config.Parsed;
 import io.kvorum.server.config.ServerConfig;
+import io.kvorum.server.runtime.directory.StartException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -4,6 +4,7 @@ import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.config.TlsSettings;
 import io.kvorum.server.config.Urls;
 import io.kvorum.server.front.PortTls;
+import io.kvorum.server.runtime.directory.StartException;
 import io.kvorum.server.tls.IncomingTls;
 import io.kvorum.server.tls.OutgoingTls;
 import io.kvorum.server.tls.SelfSigned;

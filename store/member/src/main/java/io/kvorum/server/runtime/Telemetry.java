@@ -8,6 +8,7 @@ import io.kvorum.server.base.Proposals;
 import io.kvorum.server.config.AuditSettings;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.metrics.MetricSource;
+import io.kvorum.server.runtime.directory.StartException;
 import io.kvorum.server.share.Ledger;
 import io.kvorum.server.tracing.Tracing;
 import java.io.IOException;

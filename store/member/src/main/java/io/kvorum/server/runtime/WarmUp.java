@@ -3,6 +3,7 @@ package io.kvorum.server.runtime;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.logging.ThreadLogFilter;
+import io.kvorum.server.runtime.directory.StartException;
 import java.io.IOException;
 import java.lang.management.CompilationMXBean;
 import java.lang.management.ManagementFactory;

@@ -55,7 +55,7 @@ import io.kvorum.server.front.CallOrigin;
 import io.kvorum.server.runtime.LoneMember;
 import io.kvorum.server.runtime.MemberFlags;
 import io.kvorum.server.runtime.Server;
-import io.kvorum.server.runtime.StartException;
+import io.kvorum.server.runtime.directory.StartException;
 import io.kvorum.server.tls.Authority;
 import java.io.IOException;
 import java.net.URI;

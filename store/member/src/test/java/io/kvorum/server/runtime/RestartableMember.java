@@ -10,6 +10,7 @@ import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.server.base.Await;
 import io.kvorum.server.config.ServerConfig;
+import io.kvorum.server.runtime.directory.StartException;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -23,12 +24,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** A member in this process that keeps its URLs across starts, on a {@link FaultyFileSystem}. */
-final class RestartableMember implements AutoCloseable {
+public final class RestartableMember implements AutoCloseable {
   static final FaultyFileSystem.Hook NO_FAULT = (_, _) -> {};
 
-  final Path root;
-  volatile FaultyFileSystem.Hook hook = NO_FAULT;
-  volatile Server server;
+  public final Path root;
+  public volatile FaultyFileSystem.Hook hook = NO_FAULT;
+  public volatile Server server;
 
   private final String clientUrl = LoneMember.freeUrl();
   private final String peerUrl = LoneMember.freeUrl();
@@ -40,7 +41,7 @@ final class RestartableMember implements AutoCloseable {
     this.cluster = cluster;
   }
 
-  static List<RestartableMember> cluster(Path directory, int size) {
+  public static List<RestartableMember> cluster(Path directory, int size) {
     List<RestartableMember> members = new ArrayList<>();
     for (int i = 0; i < size; i++) {
       members.add(new RestartableMember(directory.resolve("m" + i), members));
@@ -48,24 +49,24 @@ final class RestartableMember implements AutoCloseable {
     return members;
   }
 
-  Path store() {
+  public Path store() {
     return root.resolve("member/store");
   }
 
   /** Returns the files directly in a directory whose names match. */
-  static List<Path> files(Path directory, String pattern) throws IOException {
+  public static List<Path> files(Path directory, String pattern) throws IOException {
     return CheckedFiles.list(directory).stream()
         .filter(file -> Files.isRegularFile(file) && file.getFileName().toString().matches(pattern))
         .toList();
   }
 
-  void deleteFromStore(String pattern) throws IOException {
+  public void deleteFromStore(String pattern) throws IOException {
     for (Path file : files(store(), pattern)) {
       Files.delete(file);
     }
   }
 
-  void start(String... more) throws IOException, StartException {
+  public void start(String... more) throws IOException, StartException {
     String members =
         cluster.stream()
             .map(one -> one.root.getFileName() + "=" + one.peerUrl)
@@ -106,7 +107,7 @@ final class RestartableMember implements AutoCloseable {
     return KVGrpc.newBlockingStub(channel).withDeadlineAfter(30, TimeUnit.SECONDS);
   }
 
-  void put(String key, String value) throws InterruptedException {
+  public void put(String key, String value) throws InterruptedException {
     PutRequest request =
         PutRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8(key))
@@ -116,7 +117,7 @@ final class RestartableMember implements AutoCloseable {
   }
 
   /** Reads all keys from this member's own files. It waits for repairs, unless the member fails. */
-  Map<String, String> content() throws InterruptedException {
+  public Map<String, String> content() throws InterruptedException {
     Await.until(
         "the member serves or fails", () -> server.serving().isDone() || server.failure().isDone());
     ByteString all = ByteString.copyFrom(new byte[1]);
@@ -138,7 +139,7 @@ final class RestartableMember implements AutoCloseable {
   }
 
   /** Stops as a crash does just before a checkpoint's manifest is written. */
-  void crash() {
+  public void crash() {
     hook =
         (_, file) -> {
           if (file.endsWith("MANIFEST.tmp")) {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.files.FaultyFileSystem;
 import io.kvorum.files.SetAside;
 import io.kvorum.server.base.FileTrees;
+import io.kvorum.server.runtime.directory.StartException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;

@@ -1,6 +1,7 @@
 package io.kvorum.mvcc.segment;
 
 import io.kvorum.mvcc.Change;
+import io.kvorum.mvcc.segment.disk.Preallocation;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -44,7 +45,7 @@ final class ActiveSegment {
   /**
    * @param onFree called when nobody reads it any more
    * @param onFailure deletes a file that was created but cannot be mapped
-   * @throws NoSpaceException when the disk is full; no file is left
+   * @throws io.kvorum.mvcc.segment.disk.NoSpaceException when the disk is full; no file is left
    */
   static ActiveSegment create(Path path, long number, SegmentSize size, Preallocation allocator, SegmentRepairer repairer, Consumer<Segment> onFree, Runnable onFailure)
       throws IOException {

@@ -2,6 +2,7 @@ package io.kvorum.mvcc.segment;
 
 import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.StoreCorruptException;
+import io.kvorum.mvcc.segment.disk.NoSpaceException;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;

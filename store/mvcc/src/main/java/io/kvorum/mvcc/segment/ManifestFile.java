@@ -4,6 +4,8 @@ import io.kvorum.files.FileErrors;
 import io.kvorum.mvcc.FailPoint;
 import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.StoreCorruptException;
+import io.kvorum.mvcc.segment.disk.NoSpaceException;
+import io.kvorum.mvcc.segment.disk.PrivateFiles;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

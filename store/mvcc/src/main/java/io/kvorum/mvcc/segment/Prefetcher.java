@@ -1,6 +1,8 @@
 package io.kvorum.mvcc.segment;
 
 import io.kvorum.mvcc.Record;
+import io.kvorum.mvcc.segment.disk.MappedTable;
+import io.kvorum.mvcc.segment.disk.MemoryAdvice;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;

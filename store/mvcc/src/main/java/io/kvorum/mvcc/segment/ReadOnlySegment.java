@@ -6,6 +6,8 @@ import io.kvorum.mvcc.EncodedRecord;
 import io.kvorum.mvcc.KeyValueCodec;
 import io.kvorum.mvcc.Record;
 import io.kvorum.mvcc.StoreCorruptException;
+import io.kvorum.mvcc.segment.disk.CachedPages;
+import io.kvorum.mvcc.segment.disk.MemoryAdvice;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

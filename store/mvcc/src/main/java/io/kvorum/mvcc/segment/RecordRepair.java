@@ -5,6 +5,8 @@ import io.kvorum.mvcc.KeyValueCodec;
 import io.kvorum.mvcc.RepairSupport;
 import io.kvorum.mvcc.RepairSupport.Fetched;
 import io.kvorum.mvcc.RepairSupport.Wanted;
+import io.kvorum.mvcc.segment.disk.MemoryAdvice;
+import io.kvorum.mvcc.segment.disk.PrivateFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;

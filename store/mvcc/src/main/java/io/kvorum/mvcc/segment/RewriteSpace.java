@@ -1,6 +1,8 @@
 package io.kvorum.mvcc.segment;
 
 import io.kvorum.mvcc.DiskSpace;
+import io.kvorum.mvcc.segment.disk.NoSpaceException;
+import io.kvorum.mvcc.segment.disk.SpaceWatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -2,6 +2,7 @@ package io.kvorum.mvcc.segment;
 
 import io.kvorum.files.FileErrors;
 import io.kvorum.mvcc.StoreCorruptException;
+import io.kvorum.mvcc.segment.disk.MemoryAdvice;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;

@@ -3,6 +3,7 @@ package io.kvorum.mvcc.segment;
 import io.kvorum.mvcc.EncodedRecord;
 import io.kvorum.mvcc.Record;
 import io.kvorum.mvcc.StoreCorruptException;
+import io.kvorum.mvcc.segment.disk.MappedTable;
 import java.lang.foreign.MemorySegment;
 import java.util.function.Supplier;
 

@@ -11,6 +11,8 @@ import io.kvorum.mvcc.StoreCorruptException;
 import io.kvorum.mvcc.VolumeBudget;
 import io.kvorum.mvcc.WorkListener;
 import io.kvorum.mvcc.WorkStep;
+import io.kvorum.mvcc.segment.disk.PrivateFiles;
+import io.kvorum.mvcc.segment.disk.SpaceWatch;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -4,6 +4,7 @@ import static io.kvorum.mvcc.MemoryReads.intAt;
 import static io.kvorum.mvcc.MemoryReads.longAt;
 
 import io.kvorum.mvcc.StoreCorruptException;
+import io.kvorum.mvcc.segment.disk.MappedTable;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;

@@ -1,5 +1,7 @@
 package io.kvorum.mvcc.segment;
 
+import io.kvorum.mvcc.segment.disk.ForcedOutput;
+import io.kvorum.mvcc.segment.disk.NoSpaceException;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;

@@ -1,6 +1,8 @@
 package io.kvorum.mvcc.segment;
 
 import io.kvorum.files.FileErrors;
+import io.kvorum.mvcc.segment.disk.NoSpaceException;
+import io.kvorum.mvcc.segment.disk.SpaceWatch;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;

@@ -4,6 +4,8 @@ import static io.kvorum.mvcc.MemoryReads.intAt;
 import static io.kvorum.mvcc.MemoryReads.longAt;
 
 import io.kvorum.mvcc.KeyValueCodec;
+import io.kvorum.mvcc.segment.disk.MappedTable;
+import io.kvorum.mvcc.segment.disk.NoSpaceException;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;

@@ -7,6 +7,7 @@ import io.kvorum.mvcc.FailPoint;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.SnapshotFiles;
+import io.kvorum.mvcc.segment.disk.NoSpaceException;
 import io.kvorum.mvcc.store.Transfers;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.mvcc.FailPoint;
 import io.kvorum.mvcc.MvccOptions;
+import io.kvorum.mvcc.segment.disk.SpaceWatch;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.io.TempDir;

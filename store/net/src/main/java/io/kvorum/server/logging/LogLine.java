@@ -66,6 +66,8 @@ record LogLine(Level level, Instant time, String logger, String message, Object[
 
   private String caller() {
     String name = logger == null || logger.isEmpty() ? "kvorum" : logger;
+    // The manual documents "runtime/" as the caller of these lines.
+    name = name.replace(".runtime.directory.", ".runtime.");
     int last = name.lastIndexOf('.');
     int previous = last < 0 ? -1 : name.lastIndexOf('.', last - 1);
     return name.substring(previous + 1).replace('.', '/');

@@ -29,6 +29,13 @@ class LogLineTest {
   }
 
   @Test
+  void the_data_directory_logs_as_part_of_the_runtime() {
+    String logger = "io.kvorum.server.runtime.directory.StoreOpener";
+    assertThat(new LogLine(Level.INFO, TIME, logger, "m", new Object[0], null).json())
+        .contains("\"caller\":\"runtime/StoreOpener\"");
+  }
+
+  @Test
   void quotes_control_characters_and_broken_surrogates_are_escaped() {
     assertThat(line(Level.INFO, "a\"b\\c\nd\u0001e\ud800f\ud83d\ude00").json()).contains("\"msg\":\"a\\\"b\\\\c\\nd\\u0001e\\ud800f\ud83d\ude00\"");
   }

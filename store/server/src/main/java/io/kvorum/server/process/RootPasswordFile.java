@@ -4,7 +4,7 @@ import io.kvorum.client.LimitedInput;
 import io.kvorum.server.auth.RequiredAuth;
 import io.kvorum.server.base.TextFile;
 import io.kvorum.server.logging.Log;
-import io.kvorum.server.runtime.StartException;
+import io.kvorum.server.runtime.directory.StartException;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;

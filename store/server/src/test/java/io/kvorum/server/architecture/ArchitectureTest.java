@@ -74,7 +74,7 @@ class ArchitectureTest {
             "io.grpc..", "io.netty..", "com.google.protobuf..", "io.kvorum.protocol..", "io.kvorum.mvcc.store..", "io.kvorum.mvcc.segment..")
         .check(CLASSES);
     noClasses()
-        .that().haveNameNotMatching("io\\.kvorum\\.server\\.backup\\.repository\\.(S3|Destination).*")
+        .that().haveNameNotMatching("io\\.kvorum\\.server\\.backup\\.repository\\.cloud\\.(S3|Destination).*")
         .should().dependOnClassesThat().resideInAPackage("software.amazon..")
         .check(CLASSES);
   }

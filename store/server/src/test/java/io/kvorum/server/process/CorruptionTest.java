@@ -34,7 +34,7 @@ import io.kvorum.server.base.FreePorts;
 import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.runtime.MemberFlags;
 import io.kvorum.server.runtime.Server;
-import io.kvorum.server.runtime.StartException;
+import io.kvorum.server.runtime.directory.StartException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;

@@ -21,7 +21,7 @@ import io.kvorum.server.base.Fuzz;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.GenesisFile;
 import io.kvorum.server.cluster.Member;
-import io.kvorum.server.runtime.DataDirectory;
+import io.kvorum.server.runtime.directory.DataDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

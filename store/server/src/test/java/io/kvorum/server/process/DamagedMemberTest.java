@@ -34,7 +34,7 @@ import io.kvorum.server.config.Parsed;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.runtime.MemberFlags;
 import io.kvorum.server.runtime.Server;
-import io.kvorum.server.runtime.StoreDamagedException;
+import io.kvorum.server.runtime.directory.StoreDamagedException;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.net.URI;

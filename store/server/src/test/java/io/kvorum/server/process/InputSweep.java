@@ -17,7 +17,7 @@ import io.kvorum.server.logging.Logging;
 import io.kvorum.server.runtime.LoneMember;
 import io.kvorum.server.runtime.MemberFlags;
 import io.kvorum.server.runtime.Server;
-import io.kvorum.server.runtime.StartException;
+import io.kvorum.server.runtime.directory.StartException;
 import io.kvorum.server.tls.TestCertificate;
 import io.kvorum.server.tracing.Tracing;
 import java.io.IOException;

@@ -13,7 +13,7 @@ import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.runtime.LoneMember;
 import io.kvorum.server.runtime.MemberFlags;
 import io.kvorum.server.runtime.Server;
-import io.kvorum.server.runtime.StartException;
+import io.kvorum.server.runtime.directory.StartException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -31,7 +31,7 @@ import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.logging.LogCapture;
 import io.kvorum.server.runtime.MemberFlags;
 import io.kvorum.server.runtime.Server;
-import io.kvorum.server.runtime.StartException;
+import io.kvorum.server.runtime.directory.StartException;
 import io.kvorum.server.tls.Authority;
 import io.netty.channel.epoll.EpollDomainSocketChannel;
 import io.netty.channel.unix.DomainSocketAddress;

@@ -1,8 +1,8 @@
 package io.kvorum.server.backup;
 
 import io.kvorum.client.Redaction;
-import io.kvorum.server.backup.repository.S3Options;
-import io.kvorum.server.backup.repository.ServerSideEncryption;
+import io.kvorum.server.backup.repository.cloud.S3Options;
+import io.kvorum.server.backup.repository.cloud.ServerSideEncryption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -3,9 +3,9 @@ package io.kvorum.server.backup;
 import static io.kvorum.client.ShellWords.quote;
 
 import io.kvorum.client.ShellWords;
-import io.kvorum.server.backup.repository.Destination;
 import io.kvorum.server.backup.repository.ObjectStore;
-import io.kvorum.server.backup.repository.S3Options;
+import io.kvorum.server.backup.repository.cloud.Destination;
+import io.kvorum.server.backup.repository.cloud.S3Options;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

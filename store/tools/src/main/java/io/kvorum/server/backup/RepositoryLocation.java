@@ -1,6 +1,6 @@
 package io.kvorum.server.backup;
 
-import io.kvorum.server.backup.repository.Destination;
+import io.kvorum.server.backup.repository.cloud.Destination;
 import java.nio.file.Files;
 import java.util.Optional;
 import java.util.regex.Matcher;

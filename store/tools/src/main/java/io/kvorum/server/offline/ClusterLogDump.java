@@ -1,7 +1,7 @@
 package io.kvorum.server.offline;
 
 import io.kvorum.server.cluster.MemberIds;
-import io.kvorum.server.runtime.DataDirectory;
+import io.kvorum.server.runtime.directory.DataDirectory;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;

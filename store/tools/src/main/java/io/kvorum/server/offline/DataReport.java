@@ -12,7 +12,7 @@ import io.kvorum.mvcc.store.VersionedStore;
 import io.kvorum.protocol.internal.MachineState;
 import io.kvorum.raft.log.ReadOnlyLog;
 import io.kvorum.server.cluster.MemberIds;
-import io.kvorum.server.runtime.DataDirectory;
+import io.kvorum.server.runtime.directory.DataDirectory;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;

@@ -10,7 +10,7 @@ import io.kvorum.server.migrate.FrozenState;
 import io.kvorum.server.migrate.Progress;
 import io.kvorum.server.migrate.SnapshotWriter;
 import io.kvorum.server.offline.OfflineMember.Finding;
-import io.kvorum.server.runtime.DataDirectory;
+import io.kvorum.server.runtime.directory.DataDirectory;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;

@@ -11,7 +11,7 @@ import io.kvorum.raft.log.ReadOnlyLog;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.GenesisFile;
 import io.kvorum.server.cluster.Members;
-import io.kvorum.server.runtime.DataDirectory;
+import io.kvorum.server.runtime.directory.DataDirectory;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;

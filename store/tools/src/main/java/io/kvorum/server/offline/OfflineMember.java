@@ -10,7 +10,7 @@ import io.kvorum.mvcc.segment.ReadOnlyRevisionLog;
 import io.kvorum.mvcc.segment.ReadOnlyRevisionLog.LostPut;
 import io.kvorum.mvcc.store.VersionedStore;
 import io.kvorum.server.migrate.FrozenState;
-import io.kvorum.server.runtime.DataDirectory;
+import io.kvorum.server.runtime.directory.DataDirectory;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -34,7 +34,7 @@ import io.kvorum.server.base.FileTrees;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.GenesisFile;
 import io.kvorum.server.runtime.LoneMember;
-import io.kvorum.server.runtime.StagedDirectory;
+import io.kvorum.server.runtime.directory.StagedDirectory;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;

@@ -8,7 +8,7 @@ import java.util.Optional;
 /**
  * Object storage, which can lock objects and keep their versions. It is safe for several threads.
  */
-interface Bucket extends ObjectStore {
+public interface Bucket extends ObjectStore {
   /** Returns the object's lock, which may have ended. */
   Optional<ObjectLock> lock(String name) throws IOException;
 

@@ -18,7 +18,7 @@ public enum Kind {
   }
 
   /** Whether an object's name is that of content: other programs may keep theirs beside a repository. */
-  static boolean isContent(String name) {
+  public static boolean isContent(String name) {
     int slash = name.indexOf('/');
     return slash > 0 && ObjectNames.isHex(name.substring(slash + 1)) && Stream.of(values()).anyMatch(kind -> kind.folder.equals(name.substring(0, slash)));
   }

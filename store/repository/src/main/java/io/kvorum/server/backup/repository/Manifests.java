@@ -35,7 +35,7 @@ import java.util.regex.Pattern;
 import javax.crypto.Mac;
 
 /** The manifests of a repository. With a key, what they say is proven to come from somebody who has it. */
-final class Manifests {
+public final class Manifests {
   static final String PREFIX = "backups/";
 
   /** Manifests of deleted backups. */
@@ -373,7 +373,7 @@ final class Manifests {
     return sizes;
   }
 
-  static Set<String> named(List<PublishedBackup> backups) {
+  public static Set<String> named(List<PublishedBackup> backups) {
     Set<String> names = new HashSet<>();
     backups.forEach(backup -> names.addAll(sizes(backup.manifest()).keySet()));
     return names;

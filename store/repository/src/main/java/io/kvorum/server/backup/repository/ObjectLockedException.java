@@ -3,10 +3,10 @@ package io.kvorum.server.backup.repository;
 import java.io.Serial;
 
 /** The storage refuses to replace or delete an object because of a retention policy or a hold. */
-final class ObjectLockedException extends BackupException {
+public final class ObjectLockedException extends BackupException {
   @Serial private static final long serialVersionUID = 1;
 
-  ObjectLockedException(String message) {
+  public ObjectLockedException(String message) {
     super(
         Reason.DESTINATION_UNAVAILABLE,
         message

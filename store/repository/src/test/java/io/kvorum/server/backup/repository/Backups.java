@@ -26,15 +26,15 @@ import java.util.Random;
 import java.util.stream.Stream;
 
 /** Backups with made-up content, for tests. A full one ends at its index times 10, a delta goes on from the one before it by 10 entries. */
-final class Backups {
-  static final Instant EPOCH = Instant.parse("2026-01-01T00:00:00Z");
+public final class Backups {
+  public static final Instant EPOCH = Instant.parse("2026-01-01T00:00:00Z");
   static final Source SOURCE = new Source("00000000000000aa", "00000000000000bb", "m1", "0.1.0", 1);
 
   private static final ContentHash HASH = new ContentHash(4_000_000_000L, 5, 1);
 
   private Backups() {}
 
-  static EncryptionKey key(int seed) {
+  public static EncryptionKey key(int seed) {
     byte[] key = new byte[EncryptionKey.BYTES];
     Arrays.fill(key, (byte) seed);
     return new EncryptionKey(key);
@@ -44,7 +44,7 @@ final class Backups {
     return new Settings(RateLimit.NONE, clock, new SecureRandom(), failPoint, List.of());
   }
 
-  static byte[] bytes(long seed, int length) {
+  public static byte[] bytes(long seed, int length) {
     byte[] bytes = new byte[length];
     new Random(seed).nextBytes(bytes);
     return bytes;
@@ -54,7 +54,7 @@ final class Backups {
     return HexFormat.of().formatHex(bytes(seed, 32));
   }
 
-  static byte[] content(Repository repository, Kind kind, String hex) throws IOException {
+  public static byte[] content(Repository repository, Kind kind, String hex) throws IOException {
     try (InputStream in = repository.read(kind, hex)) {
       return in.readAllBytes();
     }
@@ -68,7 +68,7 @@ final class Backups {
   }
 
   /** A full backup whose objects are put into the repository: the segments have the seeds given, so that two backups can share some. */
-  static BackupManifest full(Repository repository, String id, long ordinal, long... seeds) throws IOException {
+  public static BackupManifest full(Repository repository, String id, long ordinal, long... seeds) throws IOException {
     List<Segment> segments = new ArrayList<>();
     for (long seed : seeds) {
       Kept kept = repository.put(Kind.SEGMENT, Content.of(bytes(seed, 1000)));
@@ -81,7 +81,7 @@ final class Backups {
   }
 
   /** A delta with one chunk of ten entries, which is put into the repository. */
-  static BackupManifest delta(Repository repository, String id, Chain before) throws IOException {
+  public static BackupManifest delta(Repository repository, String id, Chain before) throws IOException {
     Span last = before.last().manifest().span();
     Kept kept = repository.put(Kind.LOG, Content.of(bytes(id.hashCode(), 500)));
     return delta(id, before.last(), kept.hex(), kept.bytes(), before.lastHex(), last.toIndex());

@@ -2,6 +2,7 @@ package io.kvorum.server.backup.repository;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.server.backup.repository.cloud.S3Options;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -15,16 +16,16 @@ import org.junit.jupiter.api.Test;
 /**
  * What object storage promises beyond a directory. Its servers come from {@code e2e/tools/backup}.
  */
-abstract class BucketContract extends ObjectStoreContract {
-  final String prefix = "check/" + UUID.randomUUID();
+public abstract class BucketContract extends ObjectStoreContract {
+  public final String prefix = "check/" + UUID.randomUUID();
 
-  static String environment(String name) {
+  public static String environment(String name) {
     return Objects.requireNonNull(
         System.getenv(name), name + " is not set; run e2e/tools/backup/check.sh");
   }
 
   /** Returns options for a server of {@code emulators.sh}. */
-  static S3Options emulator(String endpointVariable, Map<String, String> credentials) {
+  public static S3Options emulator(String endpointVariable, Map<String, String> credentials) {
     return new S3Options(
         Optional.of(URI.create(environment(endpointVariable))),
         Optional.empty(),

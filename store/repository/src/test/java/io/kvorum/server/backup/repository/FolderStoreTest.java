@@ -20,7 +20,7 @@ class FolderStoreTest extends ObjectStoreContract {
   @TempDir Path folder;
 
   @Override
-  ObjectStore store() {
+  protected ObjectStore store() {
     return new FolderStore(folder.resolve("made/anew"), FailPoint.NONE);
   }
 

@@ -15,20 +15,20 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
 /** What every place for objects promises. */
-abstract class ObjectStoreContract {
+public abstract class ObjectStoreContract {
   /** Smaller than the objects of {@link #large_content_goes_up_and_down}. */
-  static final int PART_BYTES = 5 << 20;
+  public static final int PART_BYTES = 5 << 20;
 
   /** A place that is empty. */
-  abstract ObjectStore store() throws IOException;
+  protected abstract ObjectStore store() throws IOException;
 
-  static byte[] content(ObjectStore store, String name) throws IOException {
+  public static byte[] content(ObjectStore store, String name) throws IOException {
     try (InputStream in = store.open(name)) {
       return in.readAllBytes();
     }
   }
 
-  static void assertReason(Reason reason, ThrowingCallable call) {
+  public static void assertReason(Reason reason, ThrowingCallable call) {
     assertThatThrownBy(call).isInstanceOfSatisfying(BackupException.class, e -> assertThat(e.reason()).as(e.getMessage()).isEqualTo(reason));
   }
 

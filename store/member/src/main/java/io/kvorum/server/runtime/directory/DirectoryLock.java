@@ -1,0 +1,119 @@
+package io.kvorum.server.runtime.directory;
+
+import io.kvorum.files.CheckedFiles;
+import io.kvorum.files.WriteGuard;
+import io.kvorum.server.base.PrivateFiles;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Optional;
+
+/**
+ * The lock of a data directory or a WAL directory. It keeps other processes out, and tells its
+ * holder whether the path still leads to the directory that it has locked.
+ */
+final class DirectoryLock implements WriteGuard, Closeable {
+  static final String NAME = "lock";
+
+  /** Links to all files that this process has open. */
+  private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
+
+  private final Path file;
+  private final Optional<Object> directoryInode;
+  private Optional<Object> fileInode;
+  private FileChannel channel;
+
+  /** Takes the lock. A refusal names {@code shown} as the directory that is in use. */
+  DirectoryLock(Path shown, Path file, boolean shared)
+      throws IOException, DataDirectory.RefusedException {
+    this.file = file;
+    this.directoryInode = inode(file.getParent());
+    if (!tryLock(shared)) {
+      throw new DataDirectory.RefusedException(
+          shown + " is in use by another process (" + file + " is locked)");
+    }
+  }
+
+  private boolean tryLock(boolean shared) throws IOException {
+    // No other thread may open the file between the look at the descriptors and the lock.
+    synchronized (DirectoryLock.class) {
+      if (isOpenHere()) {
+        return false;
+      }
+      FileChannel opened = shared ? FileChannel.open(file) : PrivateFiles.open(file);
+      boolean locked = false;
+      try {
+        if (opened.tryLock(0, Long.MAX_VALUE, shared) != null) {
+          fileInode = inode(file);
+          channel = opened;
+          locked = true;
+        }
+      } catch (OverlappingFileLockException heldInThisProcess) {
+        // That is refused like any other holder.
+      } finally {
+        if (!locked) {
+          opened.close();
+        }
+      }
+      return locked;
+    }
+  }
+
+  /** The kernel drops a process's lock when the process closes any descriptor of the file. */
+  private boolean isOpenHere() throws IOException {
+    if (!CheckedFiles.exists(file)) {
+      return false;
+    }
+    String wanted = file.toRealPath().toString();
+    for (Path descriptor : CheckedFiles.list(DESCRIPTORS)) {
+      try {
+        if (wanted.equals(Files.readSymbolicLink(descriptor).toString())) {
+          return true;
+        }
+      } catch (IOException closedMeanwhile) {
+        // It holds no lock then.
+      }
+    }
+    return false;
+  }
+
+  static Optional<Object> inode(Path path) throws IOException {
+    return CheckedFiles.attributes(path).map(BasicFileAttributes::fileKey);
+  }
+
+  @Override
+  public synchronized void check() throws IOException {
+    // A copy that consists of hard links has the same lock file.
+    if (!inode(file).equals(fileInode) || !inode(file.getParent()).equals(directoryInode)) {
+      throw replaced(file.getParent());
+    }
+  }
+
+  static ReplacedException replaced(Path directory) {
+    return new ReplacedException(
+        directory
+            + " is not the directory that this member has locked: it was moved, emptied,"
+            + " unmounted or replaced. The member stops without writing to it. Check that the"
+            + " right directory is in place, and start the member again");
+  }
+
+  /** Takes the lock again if the directory is the same, and only its lock file was deleted. */
+  synchronized void renewIfDeleted() throws IOException {
+    FileChannel old = channel;
+    if (old.isOpen()
+        && inode(file).isEmpty()
+        && inode(file.getParent()).equals(directoryInode)
+        && tryLock(false)) {
+      old.close();
+    }
+  }
+
+  @Override
+  public synchronized void close() throws IOException {
+    channel.close();
+  }
+}

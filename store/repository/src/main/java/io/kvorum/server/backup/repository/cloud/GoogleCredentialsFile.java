@@ -1,0 +1,57 @@
+package io.kvorum.server.backup.repository.cloud;
+
+import com.google.api.client.http.javanet.NetHttpTransport;
+import com.google.auth.oauth2.GoogleCredentials;
+import com.google.common.base.Throwables;
+import io.kvorum.client.LimitedInput;
+import io.kvorum.server.backup.repository.BackupException;
+import io.kvorum.server.backup.repository.FileErrorText;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.Map;
+
+/** Signs requests with the tokens that Google's library gets for a credentials file. */
+final class GoogleCredentialsFile implements RestClient.Signer {
+  private final NetHttpTransport.Builder transport = new NetHttpTransport.Builder();
+  private final Path file;
+  private GoogleCredentials credentials;
+
+  GoogleCredentialsFile(String file, S3Options options) throws BackupException {
+    this.file = Path.of(file);
+    // Plain HTTP leads to a metadata server, where a proxy would get the token of its own machine.
+    transport.setConnectionFactory(
+        url ->
+            new Proxies(url.getProtocol().equals("http") ? Map.of() : options.environment())
+                .open(URI.create(url.toString())));
+    transport.setSslSocketFactory(
+        StorageTrust.context(StorageTrust.forTokenServices(options)).getSocketFactory());
+  }
+
+  @Override
+  public synchronized void sign(RestRequest request) throws BackupException {
+    try {
+      if (credentials == null) {
+        var json = new ByteArrayInputStream(LimitedInput.read(file, LimitedInput.TEXT_BYTES_MAX));
+        credentials =
+            GoogleCredentials.fromStream(json, transport::build)
+                .createScoped("https://www.googleapis.com/auth/cloud-platform");
+      }
+      credentials.getRequestMetadata().forEach((name, all) -> request.header(name, all.getFirst()));
+    } catch (IOException | RuntimeException failed) {
+      // The library quotes responses, in which any long word may be a token.
+      String reason = FileErrorText.reason(Throwables.getRootCause(failed));
+      throw new BackupException(
+          BackupException.Reason.DESTINATION_UNAVAILABLE,
+          "no access token: %.400s; check the file that GOOGLE_APPLICATION_CREDENTIALS names"
+              .formatted(reason.replaceAll("[\\w.+/=%-]{32,}", "...").replaceAll("\\s+", " ")));
+    }
+  }
+
+  @Override
+  public synchronized boolean discard(RestRequest refused) {
+    credentials = null;
+    return true;
+  }
+}
