@@ -19,6 +19,7 @@ public final class HealthEndpoints implements MetricSource {
   private static final int UNAVAILABLE = 503;
 
   private static final String WARMING = "this member is warming up";
+  private static final String STARTING = "this member does not serve clients yet";
 
   /** Listed only when it fails, so that a healthy member's response is the same as etcd's. */
   private static final String PROGRESS = "progress";
@@ -65,7 +66,7 @@ public final class HealthEndpoints implements MetricSource {
     ready.put("linearizable_read", source::linearizableRead);
     ready.put("non_learner", now(() -> source.isLearner() ? "not supported for learner" : null));
     if (checksProgress) {
-      ready.put(PROGRESS, now(source::stall));
+      ready.put(PROGRESS, now(() -> source.isServing() ? source.stall() : STARTING));
     }
     if (warm != null) {
       ready.put("warm_up", now(() -> warm.getAsBoolean() ? null : WARMING));
@@ -120,7 +121,7 @@ public final class HealthEndpoints implements MetricSource {
 
   private static HttpResponse answer(HttpRequest request, String lines, boolean failed) {
     if (failed) {
-      if (lines.lines().anyMatch(line -> line.startsWith("[-]") && !line.endsWith(WARMING))) {
+      if (lines.lines().anyMatch(line -> line.startsWith("[-]") && !line.endsWith(WARMING) && !line.endsWith(STARTING))) {
         LOG.error("Health check error", "path", request.path(), "reason", lines, "status-code", UNAVAILABLE);
       }
       return HttpResponse.error(UNAVAILABLE, lines);

@@ -22,6 +22,12 @@ class HealthEndpointsTest {
     private String linearizable;
     private String stall;
     private String lastingStall;
+    private boolean serving = true;
+
+    @Override
+    public boolean isServing() {
+      return serving;
+    }
 
     @Override
     public String stall() {
@@ -85,6 +91,14 @@ class HealthEndpointsTest {
       assertThat(ask("GET", path).status()).as(path).isEqualTo(503);
       assertThat(body(ask("GET", path))).contains("the disk hangs");
     }
+  }
+
+  @Test
+  void a_member_that_serves_no_client_yet_is_live_but_not_ready() {
+    member.serving = false;
+    assertThat(ask("GET", "/readyz").status()).isEqualTo(503);
+    assertThat(body(ask("GET", "/readyz"))).contains("does not serve clients yet");
+    assertThat(ask("GET", "/livez").status()).isEqualTo(200);
   }
 
   private static String body(HttpResponse response) {
