@@ -243,6 +243,17 @@ class BackupRungsTest {
   }
 
   @Test
+  void aRestoreInPlaceWithoutAnyMemberCountsTheRevisionsThatAPromotionSkipped() {
+    Scene scene = scene(3);
+    scene.backup("b", ended("Verified", Duration.ofHours(1), 99));
+    scene.status.put("standby", Map.of("state", "Promoted", "promotedRevision", 120));
+    scene.dead(0, "").dead(1, "").dead(2, "");
+    scene.listKnown = false;
+    Plan plan = operate(scene, Map.of("clusterRef", "c", "restoreInPlace", Map.of("backupRef", "b", "acknowledgeDataLoss", true)));
+    assertThat(plan.currentAction().orElseThrow().term()).isEqualTo(1_000_000_120L);
+  }
+
+  @Test
   void aRestoreInPlaceIsPossibleWithoutQuorum() {
     Scene scene = scene(3);
     scene.backup("b", ended("Verified", Duration.ofHours(1), 99));

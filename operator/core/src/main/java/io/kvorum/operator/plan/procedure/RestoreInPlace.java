@@ -66,8 +66,10 @@ public final class RestoreInPlace implements Procedure {
     String kept = situation.leading().or(() -> situation.members().stream().filter(member -> !member.volumeLost() && member.id() != 0).findFirst())
         .map(MemberView::name).orElse("");
     // Without an answer: data that came from a backup before has gone on from there.
+    // A forced promotion skips as many revisions as a restore, and the status does not say whether it was forced.
+    long promoted = situation.status().standby() == null ? 0 : situation.status().standby().promotedRevision();
     long seen = LongStream.concat(
-        LongStream.of(situation.status().memory().revisionFloor()),
+        LongStream.of(situation.status().memory().revisionFloor(), promoted == 0 ? 0 : promoted + REVISION_BUMP),
         situation.members().stream().flatMap(member -> member.answer().stream()).mapToLong(MemberAnswer::revision)).max().orElse(0);
     CurrentAction action = new Restore(kept, seen).into(Steps.begin(Type.RESTORE_IN_PLACE, "", STOP, situation.at(), bound, name, "requested by " + name));
     draft.operation(operation, KvorumOperationStatus.Phase.RUNNING, STOP, "");

@@ -113,8 +113,8 @@ public final class QuorumLoss implements Rung {
   public static String remedy(Situation situation) {
     String name = situation.cluster().getMetadata().getName();
     return (situation.members().stream().allMatch(MemberView::volumeLost)
-        ? "no member has a volume any more, so run kubectl kvorum restore " + name : "see status.survivors, then run kubectl kvorum recover " + name)
-        + "; " + BackupFacts.newestVerified(situation);
+        ? "no member has a volume any more, so run kubectl kvorum restore " + name + " BACKUP" : "see status.survivors, then run kubectl kvorum recover " + name)
+        + " --acknowledge-data-loss; " + BackupFacts.newestVerified(situation);
   }
 
   /** These pods may still serve clients, so only the user can decide to restart them. */
