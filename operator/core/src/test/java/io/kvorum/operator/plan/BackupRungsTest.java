@@ -16,6 +16,7 @@ import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.crd.KvorumMemberSpec.JoinMode;
 import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.crd.MemoryBuilder;
+import io.kvorum.operator.crd.StandbyStatus;
 import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.model.Specs;
@@ -246,7 +247,7 @@ class BackupRungsTest {
   void aRestoreInPlaceWithoutAnyMemberCountsTheRevisionsThatAPromotionSkipped() {
     Scene scene = scene(3);
     scene.backup("b", ended("Verified", Duration.ofHours(1), 99));
-    scene.status.put("standby", Map.of("state", "Promoted", "promotedRevision", 120));
+    scene.storedStandby = Specs.of(Map.of("state", "Promoted", "promotedRevision", 120), StandbyStatus.class);
     scene.dead(0, "").dead(1, "").dead(2, "");
     scene.listKnown = false;
     Plan plan = operate(scene, Map.of("clusterRef", "c", "restoreInPlace", Map.of("backupRef", "b", "acknowledgeDataLoss", true)));
