@@ -9,18 +9,36 @@ import java.util.concurrent.TimeUnit;
 final class Lease {
   private static final int RENEWALS_PER_TTL = 3;
 
+  /** Whose lease the id denotes. */
+  enum Ownership {
+    /** A grant has been sent. Its response may have been lost. */
+    REQUESTED,
+    OWN,
+    /** The id may belong to somebody else by now, until a read shows the entry under it. */
+    DOUBTED,
+    /** A response has shown a lease that may be somebody else's. No state follows. */
+    FOREIGN
+  }
+
+  /** What the lease is used for. Once it is used for the entry, it has no other use. */
+  sealed interface Use {}
+
+  record Unused() implements Use {}
+
+  record ForTombstone() implements Use {}
+
+  /**
+   * A write of the entry has been sent with this lease.
+   *
+   * @param confirmed whether the entry has been seen as it should be, drained or not
+   * @param visible whether the last read showed the entry to consumers, with any value
+   */
+  record ForEntry(boolean confirmed, boolean visible) implements Use {}
+
   final long id;
+  Ownership ownership = Ownership.REQUESTED;
+  Use use = new Unused();
 
-  /** Whether a grant has been sent. Its response may have been lost. */
-  boolean requested;
-
-  /** Whether the id may belong to somebody else by now, until a read shows the entry under it. */
-  boolean doubted;
-
-  /** Whether a response has shown a lease that this registrant does not know to be its own. */
-  boolean foreign;
-
-  boolean granted;
   long grantedSeconds;
   long ttlNanos;
   long expiresAt;
@@ -30,31 +48,33 @@ final class Lease {
   Optional<String> renewalTrouble = Optional.empty();
   boolean overdue;
 
-  /** Whether a write of the entry has been sent with this lease. */
-  boolean used;
-
-  /** Whether the entry has been seen under this lease. */
-  boolean confirmed;
-
-  /** Whether the last read showed the entry to consumers under this lease. */
-  boolean visible;
-
   /** Until when the registrant leaves its key to somebody else who has taken it. */
   OptionalLong takenUntil = OptionalLong.empty();
 
   /** The value that was last seen as it should be. Empty while a write has no known result. */
   Optional<ByteString> stored = Optional.empty();
 
-  /** Whether the lease was granted for a tombstone. */
-  boolean forTombstone;
-
   Lease(long id) {
     this.id = id;
   }
 
+  boolean isHeld() {
+    return switch (ownership) {
+      case OWN, DOUBTED -> true;
+      case REQUESTED, FOREIGN -> false;
+    };
+  }
+
+  boolean isConfirmed() {
+    return use instanceof ForEntry entry && entry.confirmed();
+  }
+
+  boolean isVisible() {
+    return use instanceof ForEntry entry && entry.visible();
+  }
+
   /** Records a grant or a renewal whose request was sent at the given time. */
   void extend(long sentAt, long ttlSeconds) {
-    granted = true;
     ttlNanos = TimeUnit.SECONDS.toNanos(ttlSeconds);
     expiresAt = sentAt + ttlNanos;
     renewAt = sentAt + ttlNanos / RENEWALS_PER_TTL;

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.kvorum.client.Calls;
 import io.kvorum.client.EtcdError;
+import io.kvorum.client.registration.Lease.Ownership;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import java.util.List;
@@ -263,8 +264,7 @@ final class Lifecycle {
   private boolean isStored(Lease current) {
     return !stopped
         && holdsEntry()
-        && current.granted
-        && !current.foreign
+        && current.isHeld()
         && !tracker.isOutdated()
         && placement().isStored(current.id);
   }
@@ -279,9 +279,7 @@ final class Lifecycle {
           case NOT_READY, LEAVING, WITHDRAWN -> leave();
         }
       }
-      lease
-          .filter(it -> it.granted && !it.foreign && fitsAccess(it) && holdsEntry())
-          .ifPresent(this::keepAlive);
+      lease.filter(it -> it.isHeld() && fitsAccess(it) && holdsEntry()).ifPresent(this::keepAlive);
       if (state != State.WITHDRAWN && access != Access.WRITE_ONLY) {
         tracker.watch(access);
         overrides.keep(tracker.state(), ttlNanos / Retries.PAUSES_PER_TTL);
@@ -303,6 +301,10 @@ final class Lifecycle {
     };
   }
 
+  private boolean leaseIs(Ownership ownership) {
+    return lease.isPresent() && lease.get().ownership == ownership;
+  }
+
   private boolean mustRead() {
     return access != Access.WRITE_ONLY && tracker.mustRead();
   }
@@ -316,24 +318,23 @@ final class Lifecycle {
     // Without overrides, a new value or a new lease needs no read before it is written.
     boolean unwritten =
         access != Access.ALL_KEYS && !lease.flatMap(it -> it.stored).equals(Optional.of(value));
+    boolean doubted = leaseIs(Ownership.DOUBTED);
     if (accessInDoubt) {
       detectAccess(Reason.WRITE_FAILED);
     } else if (lease.isPresent() && !fitsAccess(lease.get())) {
       revoke(lease.get());
-    } else if (lease
-        .filter(it -> it.foreign || (it.doubted && access == Access.WRITE_ONLY))
-        .isPresent()) {
+    } else if (leaseIs(Ownership.FOREIGN) || (doubted && access == Access.WRITE_ONLY)) {
       replace(lease.get(), Optional.empty());
-    } else if (mustRead() && (!unwritten || lease.filter(it -> it.doubted).isPresent())) {
+    } else if (mustRead() && (!unwritten || doubted)) {
       read(Reason.READ_FAILED);
-    } else if (lease.isEmpty() || !lease.get().granted) {
+    } else if (lease.isEmpty() || leaseIs(Ownership.REQUESTED)) {
       grant(Reason.WRITE_FAILED, access != Access.ALL_KEYS);
     } else if (unwritten || !placement().changes(lease.get().id).isEmpty()) {
       Optional<Reason> damage = placement().damage(lease.get());
       if (damage.equals(Optional.of(Reason.ENTRY_TAKEN)) && !mayTakeBack(lease.get())) {
         rest();
-      } else if (lease.get().doubted
-          || (lease.get().confirmed && !placement().isAttached(lease.get().id))) {
+      } else if (doubted
+          || (lease.get().isConfirmed() && !placement().isAttached(lease.get().id))) {
         replace(lease.get(), damage);
       } else {
         write(lease.get(), damage);
@@ -366,7 +367,7 @@ final class Lifecycle {
             note(Reason.LEASE_REPLACED, 1, "");
           }
           damage.filter(reason -> reason != Reason.ENTRY_TAKEN).ifPresent(this::repaired);
-          if (current.used) {
+          if (current.use instanceof Lease.ForEntry) {
             cleanup = Cleanup.TOMBSTONE;
           }
           forgetLease();
@@ -374,13 +375,15 @@ final class Lifecycle {
   }
 
   private void doubt(Lease current) {
-    current.doubted = current.granted;
+    if (current.ownership == Ownership.OWN) {
+      current.ownership = Ownership.DOUBTED;
+    }
     tracker.requestRead();
   }
 
   private void write(Lease current, Optional<Reason> damage) {
     ByteString written = value;
-    boolean wasEmpty = !current.confirmed;
+    boolean wasEmpty = !current.isConfirmed();
     Runnable done =
         () -> {
           if (wasEmpty) {
@@ -405,8 +408,7 @@ final class Lifecycle {
   }
 
   private void use(Lease current) {
-    current.used = true;
-    current.forTombstone = false;
+    current.use = new Lease.ForEntry(current.isConfirmed(), current.isVisible());
     current.stored = Optional.empty();
     if (cleanup == Cleanup.NONE) {
       cleanup = Cleanup.LEFTOVERS;
@@ -427,7 +429,7 @@ final class Lifecycle {
   private void leave() {
     Reason onFailure = cleanup == Cleanup.NONE ? Reason.READ_FAILED : Reason.REMOVAL_FAILED;
     if (lease.isPresent() && !awaitsTombstone(lease.get())) {
-      if (state == State.NOT_READY && lease.get().visible) {
+      if (state == State.NOT_READY && lease.get().isVisible()) {
         checkSpace();
       } else if (!holdsEntry()) {
         revoke(lease.get());
@@ -446,10 +448,11 @@ final class Lifecycle {
   }
 
   private boolean awaitsTombstone(Lease current) {
-    return current.forTombstone
-        && cleanup == Cleanup.TOMBSTONE
-        && !current.doubted
-        && !current.foreign;
+    return switch (current.ownership) {
+      case REQUESTED, OWN ->
+          current.use instanceof Lease.ForTombstone && cleanup == Cleanup.TOMBSTONE;
+      case DOUBTED, FOREIGN -> false;
+    };
   }
 
   private void checkSpace() {
@@ -479,10 +482,10 @@ final class Lifecycle {
         Reason.REMOVAL_FAILED,
         store.revoke(current.id),
         existed -> {
-          if (current.confirmed) {
+          if (current.isConfirmed()) {
             note(Reason.REMOVED, 1, "");
           }
-          if (current.used && !existed) {
+          if (current.use instanceof Lease.ForEntry && !existed) {
             cleanup = Cleanup.TOMBSTONE;
           }
           forgetLease();
@@ -499,9 +502,9 @@ final class Lifecycle {
         || InstanceState.exists(tracker.state().entryPair())) {
       cleanup = Cleanup.NONE;
       leave();
-    } else if (lease.isEmpty() || !lease.get().granted) {
+    } else if (lease.isEmpty() || leaseIs(Ownership.REQUESTED)) {
       grant(Reason.REMOVAL_FAILED, false);
-      lease.get().forTombstone = true;
+      lease.get().use = new Lease.ForTombstone();
     } else {
       RequestOp tombstone = InstanceKeys.put(keys.entry(), EntryValues.TOMBSTONE, lease.get().id);
       commit(Reason.REMOVAL_FAILED, List.of(tombstone), this::cancelTombstone);
@@ -515,6 +518,7 @@ final class Lifecycle {
   }
 
   private void grant(Reason onFailure, boolean withEntry) {
+    boolean repeated = lease.isPresent();
     Lease current = lease.orElseGet(() -> new Lease(ids.next(access == Access.ALL_KEYS)));
     lease = Optional.of(current);
     ByteString written = value;
@@ -522,8 +526,6 @@ final class Lifecycle {
       use(current);
     }
     long sentAt = schedule.now();
-    boolean repeated = current.requested;
-    current.requested = true;
     CompletableFuture<Long> response =
         withEntry ? store.create(current.id, written) : store.grant(current.id);
     call(
@@ -531,6 +533,7 @@ final class Lifecycle {
         response.thenApply(OptionalLong::of).exceptionallyCompose(Lifecycle::emptyIfLeaseExists),
         ttlSeconds -> {
           if (ttlSeconds.isPresent()) {
+            current.ownership = Ownership.OWN;
             current.grantedSeconds = ttlSeconds.getAsLong();
             current.extend(sentAt, current.grantedSeconds);
             if (withEntry) {
@@ -538,7 +541,7 @@ final class Lifecycle {
             }
           } else if (repeated) {
             // An earlier attempt has probably granted it, so it must not be left behind.
-            current.foreign = true;
+            current.ownership = Ownership.FOREIGN;
           } else {
             note(Reason.LEASE_REPLACED, retries.failed(), "");
             forgetLease();
@@ -586,7 +589,9 @@ final class Lifecycle {
         doubt(current);
       }
     } else if (ttlSeconds > 0) {
-      current.foreign |= ttlSeconds > current.grantedSeconds;
+      if (ttlSeconds > current.grantedSeconds) {
+        current.ownership = Ownership.FOREIGN;
+      }
       current.extend(sentAt, ttlSeconds);
       tracker.leaseRenewed();
     } else if (holdsEntry()) {
@@ -595,7 +600,7 @@ final class Lifecycle {
   }
 
   private void leaseLost() {
-    if (lease.filter(it -> it.used).isPresent()) {
+    if (lease.filter(it -> it.use instanceof Lease.ForEntry).isPresent()) {
       note(Reason.LEASE_LOST, 1, "");
       cleanup = Cleanup.TOMBSTONE;
     }
@@ -647,22 +652,22 @@ final class Lifecycle {
       drained = placement.isDrained();
       note(drained ? Reason.DRAINED : Reason.RESTORED, 1, tracker.state().drainReason());
     }
-    lease.filter(it -> placement.isAttached(it.id)).ifPresent(it -> it.doubted = false);
-    Optional<Lease> carrying = lease.filter(it -> it.used);
-    if (carrying.isPresent() && placement.isStored(carrying.get().id)) {
-      hasRegistered = true;
-      carrying.get().confirmed = true;
-      carrying.get().stored = Optional.of(placement.wantedValue());
+    if (leaseIs(Ownership.DOUBTED) && placement.isAttached(lease.get().id)) {
+      lease.get().ownership = Ownership.OWN;
     }
-    KeyValue entry = tracker.state().entryPair();
-    if (lease.isPresent()) {
+    if (lease.isPresent() && lease.get().use instanceof Lease.ForEntry before) {
       Lease current = lease.get();
-      boolean wasVisible = current.visible;
-      current.visible =
-          current.used && InstanceState.isOccupied(entry) && current.id == entry.getLease();
-      if (current.visible) {
+      KeyValue entry = tracker.state().entryPair();
+      boolean stored = placement.isStored(current.id);
+      boolean visible = InstanceState.isOccupied(entry) && current.id == entry.getLease();
+      current.use = new Lease.ForEntry(before.confirmed() || stored, visible);
+      if (stored) {
+        hasRegistered = true;
+        current.stored = Optional.of(placement.wantedValue());
+      }
+      if (visible) {
         cancelTombstone();
-        if (!wasVisible) {
+        if (!before.visible()) {
           note(Reason.REGISTERED, 1, "");
         }
       }
@@ -689,7 +694,9 @@ final class Lifecycle {
       tracker.unwatch();
       tracker.assume(new InstanceState(keys, 0, List.of()));
       lease.ifPresent(it -> it.stored = Optional.empty());
-      lease.ifPresent(it -> it.confirmed = false);
+      lease
+          .filter(Lease::isConfirmed)
+          .ifPresent(it -> it.use = new Lease.ForEntry(false, it.isVisible()));
       drained = false;
     }
   }
@@ -729,7 +736,7 @@ final class Lifecycle {
     // Only the tombstone adds data to a full store. The entry itself is already gone by then.
     tombstoneRefused =
         reason == Reason.REMOVAL_FAILED
-            && lease.filter(it -> it.forTombstone).isPresent()
+            && lease.filter(it -> it.use instanceof Lease.ForTombstone).isPresent()
             && EtcdError.NO_SPACE.is(status);
     tracker.requestRead();
     note(reason, failures, Calls.reason(status));

@@ -76,7 +76,7 @@ record Placement(InstanceKeys keys, InstanceState state, ByteString value, Lease
 
   /** Returns what somebody else has done to an entry that was stored under this lease. */
   Optional<Reason> damage(Lease lease) {
-    if (!lease.confirmed || isStored(lease.id)) {
+    if (!lease.isConfirmed() || isStored(lease.id)) {
       return Optional.empty();
     }
     if (!InstanceState.isOccupied(target())) {
