@@ -100,13 +100,15 @@ public record Observation(
       String member, String uid, Instant createdAt, String templateHash, String version, boolean ready, boolean started, boolean terminating,
       String node, String waitingReason, int restarts, boolean servesClients, boolean ended, String waitingWord, Optional<Termination> lastTermination,
       long memoryLimitBytes, String restoreWarning) {
+    public static final List<String> IMAGE_FAULTS = List.of("ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull");
+
     /** Whether something keeps it from running. A pod that is merely starting does not fail. */
     public boolean failing() {
       return !ready && (restarts > 0 || !waitingReason.matches("(?s)|(Pending|ContainerCreating|PodInitializing)\\b.*"));
     }
 
     public boolean lacksImage() {
-      return List.of("ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull").contains(waitingWord);
+      return IMAGE_FAULTS.contains(waitingWord);
     }
 
     /** Of one whose container never ended. */

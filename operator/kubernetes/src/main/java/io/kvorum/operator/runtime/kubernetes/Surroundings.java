@@ -46,8 +46,6 @@ final class Surroundings {
   /** Autoscalers set these before they drain a node, and need not cordon it. */
   static final Set<String> DRAINED = Set.of("ToBeDeletedByClusterAutoscaler", "karpenter.sh/disrupted");
 
-  private static final Set<String> IMAGE_FAULTS = Set.of("ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull");
-
   /** Phases that no pod ever leaves. */
   private static final Set<String> ENDED = Set.of("Failed", "Succeeded");
 
@@ -132,7 +130,8 @@ final class Surroundings {
   static boolean imageFault(Pod pod) {
     return pod.getStatus() != null
         && pod.getStatus().getContainerStatuses().stream()
-            .anyMatch(one -> one.getState() != null && one.getState().getWaiting() != null && IMAGE_FAULTS.contains(one.getState().getWaiting().getReason()));
+            .anyMatch(one -> one.getState() != null && one.getState().getWaiting() != null
+                && PodState.IMAGE_FAULTS.contains(one.getState().getWaiting().getReason()));
   }
 
   private static boolean ended(Pod pod) {
