@@ -35,26 +35,26 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The certificates and root's password of one cluster. {@link TrustChange} describes how
- * certificates change.
+ * The certificates of one cluster. {@link TrustChange} describes how they change. {@link
+ * RootPassword} and {@link StandbyCredentials} work on the Secrets that this class has read.
  */
 public final class CertificateKeeper {
   private final ClusterSecrets secrets;
+  private final RootPassword root;
+  private final StandbyCredentials standby;
   private final InstantSource clock;
   private final Map<Plane, PlaneCertificates> planes = new EnumMap<>(Plane.class);
   private Map<Plane, String> directMounts = Map.of();
   private TrustProgress progress = TrustProgress.NONE;
 
-  /** As {@link #proven} was told last; empty before. */
-  private String proven = "";
-
   public CertificateKeeper(
       SecretStore store, Issuer issuer, Defaults defaults, InstantSource clock) {
     this.secrets = new ClusterSecrets(store);
+    this.root = new RootPassword(secrets);
+    this.standby = new StandbyCredentials(secrets, root, this::trusted);
     this.clock = clock;
     for (Plane plane : Plane.values()) {
       planes.put(plane, new PlaneCertificates(plane, secrets, issuer, defaults));
@@ -105,43 +105,19 @@ public final class CertificateKeeper {
     return names;
   }
 
-  /**
-   * Secrets that are needed, that the operator does not make, and that do not exist; behind a blank
-   * what one that exists lacks.
-   */
+  /** Lists what the user must still provide, each as "SECRET" or as "SECRET has no key KEY". */
   public List<String> missing(KvorumCluster cluster) {
-    List<String> missing =
-        new ArrayList<>(
-            named(cluster).stream().filter(name -> secrets.find(name).isEmpty()).sorted().toList());
-    String root = cluster.rootSecret();
-    // The operator makes its own when it is absent, but not any more when it only serves to switch
-    // authentication off.
-    if (cluster.getSpec().wantsAuth() && own(cluster)) {
-      missing.remove(root);
-    }
-    if (rootPassword(cluster).isEmpty()
-        && secrets.find(root).filter(given -> !Owners.isOwner(cluster, given)).isPresent()) {
-      missing.add(root + " has no key " + Secrets.PASSWORD);
-    }
-    // After the promotion, the Secrets of the source may be deleted.
-    StandbySource.files(cluster.getSpec()).stream()
-        .filter(file -> cluster.readOnlyStandby() && value(file.secret(), file.key()).isEmpty())
-        .map(
-            file ->
-                secrets.find(file.secret()).isPresent()
-                    ? file.secret() + " has no key " + file.key()
-                    : file.secret())
-        .distinct()
-        .filter(problem -> !missing.contains(problem))
-        .toList()
-        .forEach(missing::add);
-    return missing;
+    Stream<String> absent =
+        named(cluster).stream()
+            .filter(name -> secrets.find(name).isEmpty())
+            .filter(name -> !(name.equals(cluster.rootSecret()) && RootPassword.isManaged(cluster)))
+            .sorted();
+    Stream<String> credentials =
+        Stream.concat(root.missingKey(cluster).stream(), standby.missing(cluster));
+    return Stream.concat(absent, credentials).distinct().toList();
   }
 
-  /**
-   * Makes and renews what is the operator's to make; the owner of what belongs to a member is the
-   * member.
-   */
+  /** Issues and renews certificates. A member's Secrets get that member as their owner. */
   public void apply(
       KvorumCluster cluster,
       List<KvorumMember> members,
@@ -160,47 +136,29 @@ public final class CertificateKeeper {
                   progress.and(
                       planes.get(plane).apply(cluster, members, loaded, direct, clock.instant())));
     }
-    if (!proven.isEmpty()
-        && secrets.find(Names.operatorLogin(cluster.getMetadata().getName())).isEmpty()) {
-      proven(cluster, proven);
-    }
+    root.restoreProven(cluster);
   }
 
-  /**
-   * Certificates of members that are gone, which nobody owns: cert-manager leaves the Secret when
-   * its order goes.
-   */
+  /** Returns the Secrets that cert-manager has left behind for members that are gone. */
   private List<Secret> abandoned(KvorumCluster cluster, List<KvorumMember> members) {
-    Set<String> present =
-        members.stream().map(member -> member.getSpec().memberName()).collect(Collectors.toSet());
+    String name = cluster.getMetadata().getName();
     return secrets.all().stream()
-        .filter(
-            secret ->
-                Secrets.ordered(secret)
-                    && member(secret).filter(name -> !present.contains(name)).isPresent())
-        .filter(
-            secret ->
-                cluster
-                    .getMetadata()
-                    .getName()
-                    .equals(secret.getMetadata().getLabels().get(Names.CLUSTER)))
+        .filter(secret -> Secrets.ordered(secret) && isOfFormerMember(secret, members))
+        .filter(secret -> name.equals(secret.getMetadata().getLabels().get(Names.CLUSTER)))
         .toList();
   }
 
-  /** The member whose certificate it is. */
-  private static Optional<String> member(Secret secret) {
+  private static boolean isOfFormerMember(Secret secret, List<KvorumMember> members) {
     return Optional.ofNullable(secret.getMetadata().getLabels())
-        .map(labels -> labels.get(Names.MEMBER));
+        .map(labels -> labels.get(Names.MEMBER))
+        .filter(name -> members.stream().noneMatch(it -> name.equals(it.getSpec().memberName())))
+        .isPresent();
   }
 
-  /**
-   * Deletes a Secret that cert-manager has issued, its order first, or it would be issued again.
-   */
+  /** Deletes cert-manager's Certificate before its Secret, which it would otherwise reissue. */
   private void discard(KvorumCluster cluster, Secret secret) {
-    secrets
-        .store()
-        .remove(
-            Secrets.order(cluster, Secrets.orderName(secret), secret.getMetadata().getLabels()));
+    Map<String, String> labels = secret.getMetadata().getLabels();
+    secrets.store().remove(Secrets.order(cluster, Secrets.orderName(secret), labels));
     secrets.delete(secret);
   }
 
@@ -232,31 +190,16 @@ public final class CertificateKeeper {
         .min(Comparator.naturalOrder())
         .ifPresent(end -> certificates.add(new Certificate(CertificatePhases.AUTHORITY, end)));
     // The webhook learns from this entry that agents get client certificates.
+    String clientCa = Names.authority(cluster.getMetadata().getName(), Plane.CLIENT);
     planes
         .get(Plane.CLIENT)
         .authority(cluster)
         .filter(_ -> cluster.getSpec().tls().client().clientAuth() == TlsSpec.ClientAuth.REQUIRED)
-        .ifPresent(
-            ca ->
-                certificates.add(
-                    new Certificate(
-                        Names.authority(cluster.getMetadata().getName(), Plane.CLIENT),
-                        ca.signer().notAfter())));
-    Set<String> present =
-        members.stream().map(member -> member.getSpec().memberName()).collect(Collectors.toSet());
+        .ifPresent(ca -> certificates.add(new Certificate(clientCa, ca.signer().notAfter())));
     secrets.all().stream()
-        .filter(
-            secret ->
-                secret.getMetadata().getName().endsWith("-tls")
-                    && member(secret).map(present::contains).orElse(true))
-        .flatMap(
-            secret ->
-                Bundle.parse(Secrets.value(secret, Secrets.CERTIFICATE)).certificates().stream()
-                    .limit(1)
-                    .map(
-                        leaf ->
-                            new Certificate(
-                                secret.getMetadata().getName(), leaf.getNotAfter().toInstant())))
+        .filter(secret -> secret.getMetadata().getName().endsWith("-tls"))
+        .filter(secret -> !isOfFormerMember(secret, members))
+        .flatMap(secret -> leafExpiry(secret).stream())
         .sorted(Comparator.comparing(Certificate::name))
         .forEach(certificates::add);
     Phase phase =
@@ -271,54 +214,36 @@ public final class CertificateKeeper {
     return new Certificates(phase, certificates, progress);
   }
 
+  private static Optional<Certificate> leafExpiry(Secret secret) {
+    String name = secret.getMetadata().getName();
+    return Bundle.parse(Secrets.value(secret, Secrets.CERTIFICATE)).certificates().stream()
+        .findFirst()
+        .map(leaf -> new Certificate(name, leaf.getNotAfter().toInstant()));
+  }
+
   /** Changes with the files that are mounted into a member's pod; empty without any. */
   public String stamp(KvorumCluster cluster, String member) {
     StringBuilder files = new StringBuilder();
     for (Plane plane : MemberPod.planes(cluster.getSpec().tls())) {
       String secret = Names.certificate(member, plane);
-      files.append(value(secret, Secrets.CERTIFICATE)).append(value(secret, Secrets.AUTHORITY));
+      files
+          .append(secrets.value(secret, Secrets.CERTIFICATE))
+          .append(secrets.value(secret, Secrets.AUTHORITY));
     }
     return files.isEmpty() ? "" : ServerOptions.sha256(files.toString());
   }
 
-  /** How the operator shows itself to the members. */
+  /** Returns the operator's client certificate, and its logins in the order to try them. */
   public StoreAccess access(KvorumCluster cluster) {
     Optional<StoreAccess.Tls> tls = Optional.empty();
     if (cluster.getSpec().tls().client().on()) {
       String own = operatorSecret(cluster);
-      tls =
-          Optional.of(
-              new StoreAccess.Tls(
-                  trusted(cluster), value(own, Secrets.CERTIFICATE), value(own, Secrets.KEY)));
+      String certificate = secrets.value(own, Secrets.CERTIFICATE);
+      String key = secrets.value(own, Secrets.KEY);
+      tls = Optional.of(new StoreAccess.Tls(trusted(cluster), certificate, key));
     }
-    Optional<StoreAccess.Login> login = rootPassword(cluster).map(CertificateKeeper::root);
-    Optional<StoreAccess.Login> former = provenPassword(cluster).map(CertificateKeeper::root);
-    Optional<StoreAccess.Login> source =
-        StandbySource.withLogin(cluster.getSpec())
-            .map(
-                standby ->
-                    new StoreAccess.Login(
-                        standby.username(), value(standby.passwordSecretRef(), Secrets.PASSWORD)))
-            .filter(one -> !one.password().isEmpty());
-    // A standby has the source's passwords, and keeps them after its promotion until root gets its
-    // own.
-    List<StoreAccess.Login> logins =
-        (cluster.readOnlyStandby()
-                ? Stream.of(source, login, former)
-                : Stream.of(login, former, source))
-            .flatMap(Optional::stream)
-            .distinct()
-            .toList();
+    List<StoreAccess.Login> logins = standby.withSourceLogin(cluster, root.logins(cluster));
     return new StoreAccess(tls, logins.stream().findFirst(), logins.stream().skip(1).toList());
-  }
-
-  /** Returns the value of a key in a Secret; empty if either does not exist. */
-  private String value(String secret, String key) {
-    return secrets.find(secret).map(found -> Secrets.value(found, key)).orElse("");
-  }
-
-  private static StoreAccess.Login root(String password) {
-    return new StoreAccess.Login("root", password);
   }
 
   private String trusted(KvorumCluster cluster) {
@@ -329,7 +254,7 @@ public final class CertificateKeeper {
         .get(Plane.CLIENT)
         .state(cluster)
         .map(state -> state.trusted().pem())
-        .orElseGet(() -> value(operatorSecret(cluster), Secrets.AUTHORITY));
+        .orElseGet(() -> secrets.value(operatorSecret(cluster), Secrets.AUTHORITY));
   }
 
   /** An operator before 0.4.0 made no copy of the user's Secret. */
@@ -365,90 +290,11 @@ public final class CertificateKeeper {
     return planes.get(Plane.CLIENT).clientCertificate(cluster, present, wanted, clock.instant());
   }
 
-  /** The password of root; empty when there is none. */
-  public Optional<String> rootPassword(KvorumCluster cluster) {
-    return secrets
-        .find(cluster.rootSecret())
-        .map(secret -> Secrets.value(secret, Secrets.PASSWORD))
-        .filter(text -> !text.isEmpty());
+  public RootPassword rootPassword() {
+    return root;
   }
 
-  /** The password that root has at the source of a standby, if the standby logs in with it. */
-  public Optional<String> sourceRootPassword(KvorumCluster cluster) {
-    return StandbySource.withLogin(cluster.getSpec())
-        .filter(standby -> cluster.readOnlyStandby() && standby.username().equals("root"))
-        .map(standby -> value(standby.passwordSecretRef(), Secrets.PASSWORD))
-        .filter(password -> !password.isEmpty());
-  }
-
-  /**
-   * Says which of the source's credentials would not work after the promotion of a standby: root's
-   * password and the CA.
-   */
-  public List<String> differencesFromSource(KvorumCluster cluster, boolean authEnabled) {
-    if (!cluster.readOnlyStandby() || cluster.getSpec().standby() == null) {
-      return List.of();
-    }
-    List<String> differences = new ArrayList<>();
-    if (authEnabled
-        && cluster.getSpec().wantsAuth()
-        && !rootPassword(cluster).equals(sourceRootPassword(cluster))) {
-      differences.add(
-          "the promotion gives root the password in the Secret "
-              + cluster.rootSecret()
-              + "; put the source's password there if clients log in as root");
-    }
-    String sourceCa =
-        value(cluster.getSpec().standby().caSecretRef(), Secrets.AUTHORITY).replaceAll("\\s", "");
-    if (!trusted(cluster).replaceAll("\\s", "").contains(sourceCa)) {
-      differences.add(
-          "this cluster does not use the source's CA, so clients need ca.crt and their client"
-              + " certificates from this site's Secrets");
-    }
-    return differences;
-  }
-
-  /** Makes root's password when it is the operator's to make. */
-  public void makeRootPassword(KvorumCluster cluster, String password) {
-    if (cluster.getSpec().wantsAuth() && own(cluster)) {
-      secrets.write(Secrets.credentials(cluster, password), Owners.controlledBy(cluster));
-    }
-  }
-
-  /**
-   * The password that the store is known to have taken for root; empty while none is, or
-   * authentication is off.
-   */
-  private Optional<String> provenPassword(KvorumCluster cluster) {
-    if (cluster.rootSecret().isEmpty()) {
-      return Optional.empty();
-    }
-    Optional<Secret> stored = secrets.find(Names.operatorLogin(cluster.getMetadata().getName()));
-    return Optional.of(stored.map(secret -> Secrets.value(secret, Secrets.PASSWORD)).orElse(proven))
-        .filter(text -> !text.isEmpty());
-  }
-
-  /** Root's password, as long as the store is not known to have taken it. */
-  public Optional<String> unprovenPassword(KvorumCluster cluster) {
-    return rootPassword(cluster)
-        .filter(
-            password ->
-                cluster.getSpec().wantsAuth()
-                    && !provenPassword(cluster).equals(Optional.of(password)));
-  }
-
-  /**
-   * The store has taken this password for root; it is the way in should the Secret be changed or
-   * deleted.
-   */
-  public void proven(KvorumCluster cluster, String password) {
-    proven = password;
-    RefusedException.tolerate(
-        () ->
-            secrets.write(Secrets.operatorLogin(cluster, password), Owners.controlledBy(cluster)));
-  }
-
-  private static boolean own(KvorumCluster cluster) {
-    return cluster.rootSecret().equals(Names.rootCredentials(cluster.getMetadata().getName()));
+  public StandbyCredentials standby() {
+    return standby;
   }
 }

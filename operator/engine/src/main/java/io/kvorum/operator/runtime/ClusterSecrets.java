@@ -3,6 +3,7 @@ package io.kvorum.operator.runtime;
 import io.fabric8.kubernetes.api.model.OwnerReference;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.desired.Secrets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +31,11 @@ final class ClusterSecrets {
 
   Optional<Secret> find(String name) {
     return Optional.ofNullable(secrets.get(name));
+  }
+
+  /** Returns the value of a key in a Secret; empty if either does not exist. */
+  String value(String name, String key) {
+    return find(name).map(secret -> Secrets.value(secret, key)).orElse("");
   }
 
   List<Secret> all() {

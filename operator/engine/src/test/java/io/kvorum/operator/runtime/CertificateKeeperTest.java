@@ -139,15 +139,17 @@ class CertificateKeeperTest {
     secrets.put("source", Secrets.credentials(cluster, "theirs"));
     secrets.put("ca", secrets.get(certificate(Plane.PEER)));
     keeper.read(cluster);
-    keeper.makeRootPassword(cluster, "ours");
-    assertThat(keeper.differencesFromSource(cluster, true))
+    keeper.rootPassword().createIfManaged(cluster, "ours");
+    assertThat(keeper.standby().differencesFromSource(cluster, true))
         .satisfiesExactly(
             root -> assertThat(root).contains("kv-root"),
             ca -> assertThat(ca).contains("the source's CA"));
 
     secrets.put("ca", secrets.get(certificate(Plane.CLIENT)));
     keeper.read(cluster);
-    keeper.makeRootPassword(cluster, keeper.sourceRootPassword(cluster).orElseThrow());
-    assertThat(keeper.differencesFromSource(cluster, true)).isEmpty();
+    keeper
+        .rootPassword()
+        .createIfManaged(cluster, keeper.standby().rootPassword(cluster).orElseThrow());
+    assertThat(keeper.standby().differencesFromSource(cluster, true)).isEmpty();
   }
 }

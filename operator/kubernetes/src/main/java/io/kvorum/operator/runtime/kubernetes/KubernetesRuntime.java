@@ -508,28 +508,30 @@ public final class KubernetesRuntime implements ClusterRuntime {
   @Override
   public String rootPassword() {
     return certificates
-        .rootPassword(cluster)
+        .rootPassword()
+        .wanted(cluster)
         .orElseGet(
             () -> {
               byte[] random = new byte[PASSWORD_BYTES];
               installation.random().nextBytes(random);
               try {
-                certificates.makeRootPassword(cluster, certificates.sourceRootPassword(cluster).orElse(Base64.getUrlEncoder().withoutPadding().encodeToString(random)));
+                certificates.rootPassword().createIfManaged(
+                    cluster, certificates.standby().rootPassword(cluster).orElse(Base64.getUrlEncoder().withoutPadding().encodeToString(random)));
               } catch (RefusedException e) {
                 return ""; // noted already
               }
-              return certificates.rootPassword(cluster).orElse("");
+              return certificates.rootPassword().wanted(cluster).orElse("");
             });
   }
 
   @Override
   public Optional<String> unprovenRootPassword() {
-    return certificates.unprovenPassword(cluster);
+    return certificates.rootPassword().unproven(cluster);
   }
 
   @Override
   public void rootPasswordTaken(String password) {
-    certificates.proven(cluster, password);
+    certificates.rootPassword().saveProven(cluster, password);
     access = certificates.access(cluster);
   }
 

@@ -244,7 +244,7 @@ public final class WorkloadRuntime implements AutoCloseable {
     boolean unseeded = cluster.readOnlyStandby() && read.users().isEmpty() && (standby == null || standby.state() == StandbyStatus.State.SEEDING);
     if (!unseeded) {
       List<String> named = missing.entrySet().stream().map(one -> one.getKey() + " (" + one.getValue() + ")").toList();
-      credentials = Optional.of(InheritedUsers.report(cluster, named, certificates.differencesFromSource(cluster, read.enabled())));
+      credentials = Optional.of(InheritedUsers.report(cluster, named, certificates.standby().differencesFromSource(cluster, read.enabled())));
     }
     return facts.withInherited(missing.keySet());
   }

@@ -369,10 +369,10 @@ public final class LocalRuntime implements ClusterRuntime {
   @Override
   public String rootPassword() {
     KvorumCluster cluster = state.cluster();
-    if (certificates.rootPassword(cluster).isEmpty()) {
-      attempt(() -> certificates.makeRootPassword(cluster, state.rootPassword()));
+    if (certificates.rootPassword().wanted(cluster).isEmpty()) {
+      attempt(() -> certificates.rootPassword().createIfManaged(cluster, state.rootPassword()));
     }
-    return certificates.rootPassword(cluster).orElse("");
+    return certificates.rootPassword().wanted(cluster).orElse("");
   }
 
   /** How the operator shows itself to the members, as of the last pass. Any thread. */
