@@ -46,11 +46,6 @@ public record StoreState(
     return new StoreState(answers, membership, alarms, authEnabled, comparison, failures, other, quotas, disagreement);
   }
 
-  /** The same with these quotas. */
-  public StoreState withQuotas(QuotaState other) {
-    return new StoreState(answers, membership, alarms, authEnabled, comparison, failures, standby, other, disagreement);
-  }
-
   /** Without a comparison. */
   public StoreState(List<MemberAnswer> answers, Optional<MemberList> membership, List<ActiveAlarm> alarms, Optional<Boolean> authEnabled) {
     this(answers, membership, alarms, authEnabled, Optional.empty(), Map.of());

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.observe.RepairReport;
+import io.kvorum.operator.observe.StandbyReport;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.observe.StoreState.ActiveAlarm;
 import io.kvorum.operator.observe.StoreState.ListedMember;
@@ -194,8 +195,8 @@ final class ModelStore implements StoreAdmin {
     return new StoreState(
         answers,
         readable ? Optional.of(new MemberList(clusterId, list.values().stream().map(ModelStore::listed).toList())) : Optional.empty(),
-        readable ? alarms : List.of(), readable ? Optional.of(authEnabled) : Optional.empty())
-        .withQuotas(readable ? new QuotaState.Listed(List.copyOf(quotas.values()), "", true) : new QuotaState.Unknown());
+        readable ? alarms : List.of(), readable ? Optional.of(authEnabled) : Optional.empty(), Optional.empty(), Map.of(), StandbyReport.UNKNOWN,
+        readable ? new QuotaState.Listed(List.copyOf(quotas.values()), "", true) : new QuotaState.Unknown(), Optional.empty());
   }
 
   private static ListedMember listed(Entry entry) {

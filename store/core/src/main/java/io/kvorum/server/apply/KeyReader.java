@@ -2,7 +2,6 @@ package io.kvorum.server.apply;
 
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.RangeResult;
-import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.Record;
 import io.kvorum.mvcc.WriteTxn;
 import java.util.Iterator;
@@ -28,11 +27,6 @@ public interface KeyReader {
   /** As the other method, for one record. */
   default Record fetch(Record record, Record.Part part) {
     return record;
-  }
-
-  /** Returns a reader that waits for the disk. */
-  static KeyReader of(ReadView view) {
-    return new ViewReader(view, true);
   }
 
   static KeyReader of(WriteTxn txn) {

@@ -1,7 +1,6 @@
 package io.kvorum.server.cluster;
 
 import io.kvorum.protocol.internal.DowngradeInfoSetRequest;
-import io.kvorum.raft.Membership;
 import io.kvorum.server.base.FeatureLevel;
 import java.util.List;
 import java.util.Set;
@@ -42,11 +41,6 @@ public record Genesis(long clusterId, long memberId, List<Member> founders, List
 
   public Genesis withInitialState(long digest) {
     return new Genesis(clusterId, memberId, founders, contacts, digest);
-  }
-
-  /** The membership before the first entry of the log. */
-  public Membership membership() {
-    return ClusterView.membershipOf(founders);
   }
 
   /** The state before the first entry of the log. */

@@ -42,10 +42,6 @@ public record PeerIdentity(long clusterId, long memberId, Supplier<List<String>>
           + " (docs/troubleshooting.md)";
   static final String REMOVED = "the member has been permanently removed from the cluster";
 
-  public PeerIdentity(long clusterId, long memberId, Supplier<List<String>> peerUrls) {
-    this(clusterId, memberId, peerUrls, Genesis.UNKNOWN_STATE, () -> History.UNKNOWN);
-  }
-
   /** Raft takes equal log positions for equal data, and all restored members begin at the same position. */
   boolean contradicts(long otherInitialState) {
     return initialState != Genesis.UNKNOWN_STATE && otherInitialState != Genesis.UNKNOWN_STATE && initialState != otherInitialState;

@@ -92,12 +92,9 @@ public final class SnapshotReceiver implements AutoCloseable {
    * @param memberDirectory the directories {@code incoming-N} are made in it; leftovers are deleted now
    * @param failPoint reached with {@code peer.snapshot.offer-received}, {@code .chunk-written}, {@code .before-sync}, {@code .before-install} and
    *     {@code .installed}
+   * @param noSpace is told why a snapshot did not fit on the disk
+   * @param history a snapshot of another history is refused
    */
-  public SnapshotReceiver(Path memberDirectory, MvccStore store, RaftNode node, FailPoint failPoint, WorkProgress progress) throws IOException {
-    this(memberDirectory, store, node, failPoint, progress, _ -> {}, () -> History.UNKNOWN, WriteGuard.NONE);
-  }
-
-  /** As the other constructor. {@code noSpace} is told why a snapshot did not fit on the disk. A snapshot of another history is refused. */
   public SnapshotReceiver(Path memberDirectory, MvccStore store, RaftNode node, FailPoint failPoint, WorkProgress progress, Consumer<String> noSpace, Supplier<History> history, WriteGuard guard)
       throws IOException {
     this.history = history;

@@ -29,12 +29,6 @@ final class IntervalTree<V> {
     return value;
   }
 
-  /** The value of exactly this interval, or null. */
-  V get(byte[] begin, byte[] end) {
-    Node<V> found = find(begin, end);
-    return found == null ? null : found.value;
-  }
-
   /** Removes exactly this interval; returns whether it was there. */
   boolean remove(byte[] begin, byte[] end) {
     if (find(begin, end) == null) {

@@ -44,10 +44,6 @@ final class WatchMemory {
 
   private record LocalResponse(Account account, long bytes, long sinceNanos) {}
 
-  WatchMemory(MemoryShares shares, LongSupplier nanoClock) {
-    this(new Ledger(), shares, nanoClock);
-  }
-
   WatchMemory(Ledger ledger, MemoryShares shares, LongSupplier nanoClock) {
     this.ledger = ledger;
     this.backlogs = ledger.pool(Resource.WATCH_BACKLOG, shares.watchQueueBytes());

@@ -38,7 +38,7 @@ class BootstrapTest {
 
     assertThat(MemberIds.hex(genesis.memberId())).isEqualTo("8e9e05c52164694d");
     assertThat(MemberIds.hex(genesis.clusterId())).isEqualTo("cdf818194e3a8c32");
-    assertThat(genesis.membership().voters()).containsExactly(genesis.memberId());
+    assertThat(ClusterView.membershipOf(genesis.founders()).voters()).containsExactly(genesis.memberId());
   }
 
   @Test
@@ -49,7 +49,7 @@ class BootstrapTest {
     assertThat(b.initialView()).isEqualTo(a.initialView());
     assertThat(b.clusterId()).isEqualTo(a.clusterId());
     assertThat(b.memberId()).isNotEqualTo(a.memberId());
-    assertThat(a.membership().voters()).hasSize(3).contains(a.memberId(), b.memberId());
+    assertThat(ClusterView.membershipOf(a.founders()).voters()).hasSize(3).contains(a.memberId(), b.memberId());
     assertThat(a.initialView().members().values()).extracting(Member::name).containsExactlyInAnyOrder("a", "b", "c");
   }
 
@@ -103,7 +103,7 @@ class BootstrapTest {
 
     assertThat(genesis.clusterId()).isEqualTo(0xabc);
     assertThat(genesis.memberId()).isEqualTo(12);
-    assertThat(genesis.membership().voters()).as("log index 0 means the founders").isEqualTo(new TreeSet<>(Set.of(11L)));
+    assertThat(ClusterView.membershipOf(genesis.founders()).voters()).as("log index 0 means the founders").isEqualTo(new TreeSet<>(Set.of(11L)));
     assertThat(genesis.contacts()).extracting(Member::id).containsExactly(11L, 12L);
   }
 

@@ -2,6 +2,7 @@ package io.kvorum.server.peer;
 
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
+import io.kvorum.files.WriteGuard;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.ReadView;
@@ -28,6 +29,7 @@ import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.Limits;
 import io.kvorum.server.base.WorkProgress;
 import io.kvorum.server.cluster.Genesis;
+import io.kvorum.server.cluster.History;
 import io.kvorum.server.cluster.Members;
 import io.kvorum.server.lease.Lessor;
 import io.kvorum.server.propose.LogProposals;
@@ -86,7 +88,7 @@ final class RealMember implements AutoCloseable {
     PendingCalls calls = new PendingCalls(id, System.currentTimeMillis(), System::nanoTime, limits);
     Alarms alarms = new Alarms();
     Machine machine = new Machine(new Machine.Parts(store, new Lessor(System::nanoTime), members, alarms, new AuthState()), calls, List.of());
-    PeerIdentity self = new PeerIdentity(genesis.clusterId(), id, () -> List.of("http://127.0.0.1:" + port));
+    PeerIdentity self = new PeerIdentity(genesis.clusterId(), id, () -> List.of("http://127.0.0.1:" + port), Genesis.UNKNOWN_STATE, () -> History.UNKNOWN);
     PeerChannels channels = new NettyPeerChannels(loop, NioSocketChannel.class, null);
     transport = new PeerTransport(self, channels, loop, new AdmitAll(), 1_000, removals::incrementAndGet);
     SnapshotMeta start = new SnapshotMeta(store.checkpoint().index(), store.checkpoint().term(), members.view().membership());
@@ -95,7 +97,7 @@ final class RealMember implements AutoCloseable {
             RaftConfig.defaults(id), DriverOptions.of(100, 1_000), log, start, checkpointingOften(machine), transport, loop, TimeSource.SYSTEM,
             bound -> ThreadLocalRandom.current().nextInt(bound), FailPoint.NONE);
     proposals = new LogProposals(id, node, calls, new SpaceQuota(new WalBacklog(() -> false, System::nanoTime), id, store, () -> Optional.of(store.diskSpace()), alarms, limits::quotaBytes, lease -> 0), limits, timer).start();
-    receiver = new SnapshotReceiver(directory, store, node, failPoint, progress);
+    receiver = new SnapshotReceiver(directory, store, node, failPoint, progress, _ -> {}, () -> History.UNKNOWN, WriteGuard.NONE);
     PeerService service = new PeerService(self, members, transport, node, receiver, null, null, null, (chain, index) -> {});
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", port))

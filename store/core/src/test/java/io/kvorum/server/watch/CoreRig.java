@@ -8,6 +8,7 @@ import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.server.apply.ModelStore;
 import io.kvorum.server.base.MemoryShares;
+import io.kvorum.server.share.Ledger;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +23,7 @@ final class CoreRig {
   final WatchCore core;
   final WatchBounds bounds;
   long now;
-  WatchMemory memory = new WatchMemory(new MemoryShares(1L << 30), () -> now);
+  WatchMemory memory = new WatchMemory(new Ledger(), new MemoryShares(1L << 30), () -> now);
   private long delivered = 1;
   private List<Change> undelivered = new ArrayList<>();
 

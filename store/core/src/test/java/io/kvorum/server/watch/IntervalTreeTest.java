@@ -79,8 +79,8 @@ class IntervalTreeTest {
     assertThat(stab(tree, 'c')).containsExactly("b-");
     assertThat(stab(tree, 0xff)).containsExactly("b-");
     assertThat(stab(tree, 0x01)).isEmpty();
-    assertThat(tree.get(new byte[] {'b'}, null)).isEqualTo("b-");
-    assertThat(tree.get(new byte[] {'b'}, new byte[] {'c'})).isNull();
+    assertThat(tree.remove(new byte[] {'b'}, new byte[] {'c'})).isFalse();
+    assertThat(tree.remove(new byte[] {'b'}, null)).isTrue();
   }
 
   private static List<String> stab(IntervalTree<String> tree, int key) {

@@ -29,11 +29,7 @@ record ServerTls(IncomingTls client, IncomingTls peer, SslContext outgoing, File
    * @param client null for none
    * @param peer also those for connections that are opened from here; without any file when there is no TLS
    */
-  record Files(TlsFiles client, TlsFiles peer) {
-    List<TlsFiles> all() {
-      return client == null ? List.of(peer) : List.of(client, peer);
-    }
-  }
+  record Files(TlsFiles client, TlsFiles peer) {}
 
   /**
    * Reads, or makes, all certificates.

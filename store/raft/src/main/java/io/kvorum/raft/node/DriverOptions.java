@@ -45,9 +45,4 @@ public record DriverOptions(
   public DriverOptions withTimes(long requestMillis, long retryMillis) {
     return new DriverOptions(tickMillis, initialTicks, requestMillis, retryMillis, maxProposals, maxProposalBytes, maxReads, maxMessageBytes, maxUnapplied);
   }
-
-  public DriverOptions withBounds(int proposals, long proposalBytes, int reads) {
-    return new DriverOptions(
-        tickMillis, initialTicks, requestTimeoutMillis, readRetryMillis, proposals, proposalBytes, reads, maxMessageBytes, maxUnapplied);
-  }
 }

@@ -311,7 +311,11 @@ class RaftDriverTest {
   @Test
   void boundsAreKept() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, false)) {
-      cluster.driverOptions = cluster.driverOptions.withBounds(10, 1000, 5);
+      DriverOptions usual = cluster.driverOptions;
+      cluster.driverOptions =
+          new DriverOptions(
+              usual.tickMillis(), usual.initialTicks(), usual.requestTimeoutMillis(), usual.readRetryMillis(), 10, 1000, 5, usual.maxMessageBytes(),
+              usual.maxUnapplied());
       TestCluster.Member one = cluster.add(1, voters(1, 2, 3));
       one.start();
       assertThat(one.node.propose(new byte[900])).isEqualTo(ProposeResult.ACCEPTED);

@@ -40,12 +40,10 @@ final class JobStates {
     return new JobState(running.name(), running.kind(), running.phase(), running.result(), last);
   }
 
-  /** @param pods of the Job; one at most, and none once its deadline has passed */
-  static JobState state(Job job, List<Pod> pods) {
-    return state(job, pods, "");
-  }
-
-  /** @param refusal why there is no pod, as far as that is known */
+  /**
+   * @param pods of the Job; one at most, and none once its deadline has passed
+   * @param refusal why there is no pod, as far as that is known
+   */
   static JobState state(Job job, List<Pod> pods, String refusal) {
     BackupJob.Kind kind = BackupJob.Kind.valueOf(job.getMetadata().getLabels().get(Names.BACKUP_JOB).toUpperCase(Locale.ROOT));
     Optional<Pod> pod = pods.stream().max(Comparator.comparing(one -> one.getMetadata().getCreationTimestamp()));

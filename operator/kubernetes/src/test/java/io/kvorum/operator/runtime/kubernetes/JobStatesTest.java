@@ -41,7 +41,7 @@ class JobStatesTest {
   }
 
   private static JobState of(Job job, Pod... pods) {
-    return JobStates.state(job, List.of(pods));
+    return JobStates.state(job, List.of(pods), "");
   }
 
   private static final String FAILED = "{conditions: [{type: Failed, status: 'True', reason: BackoffLimitExceeded, message: 'it failed'}]}";
