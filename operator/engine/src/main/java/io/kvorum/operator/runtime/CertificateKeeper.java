@@ -39,11 +39,11 @@ import java.util.stream.Stream;
 
 /**
  * The certificates of one cluster. {@link TrustChange} describes how they change. {@link
- * RootPassword} and {@link StandbyCredentials} work on the Secrets that this class has read.
+ * RootCredentials} and {@link StandbyCredentials} work on the Secrets that this class has read.
  */
 public final class CertificateKeeper {
   private final ClusterSecrets secrets;
-  private final RootPassword root;
+  private final RootCredentials root;
   private final StandbyCredentials standby;
   private final InstantSource clock;
   private final Map<Plane, PlaneCertificates> planes = new EnumMap<>(Plane.class);
@@ -53,7 +53,7 @@ public final class CertificateKeeper {
   public CertificateKeeper(
       SecretStore store, Issuer issuer, Defaults defaults, InstantSource clock) {
     this.secrets = new ClusterSecrets(store);
-    this.root = new RootPassword(secrets);
+    this.root = new RootCredentials(secrets);
     this.standby = new StandbyCredentials(secrets, root, this::trusted);
     this.clock = clock;
     for (Plane plane : Plane.values()) {
@@ -110,7 +110,8 @@ public final class CertificateKeeper {
     Stream<String> absent =
         named(cluster).stream()
             .filter(name -> secrets.find(name).isEmpty())
-            .filter(name -> !(name.equals(cluster.rootSecret()) && RootPassword.isManaged(cluster)))
+            .filter(
+                name -> !(name.equals(cluster.rootSecret()) && RootCredentials.isManaged(cluster)))
             .sorted();
     Stream<String> credentials =
         Stream.concat(root.missingKey(cluster).stream(), standby.missing(cluster));
@@ -290,7 +291,7 @@ public final class CertificateKeeper {
     return planes.get(Plane.CLIENT).clientCertificate(cluster, present, wanted, clock.instant());
   }
 
-  public RootPassword rootPassword() {
+  public RootCredentials rootPassword() {
     return root;
   }
 

@@ -13,11 +13,11 @@ import java.util.stream.Stream;
 /** The credentials of a standby's source, and how they relate to the cluster's own. */
 public final class StandbyCredentials {
   private final ClusterSecrets secrets;
-  private final RootPassword root;
+  private final RootCredentials root;
   private final Function<KvorumCluster, String> trustedCas;
 
   StandbyCredentials(
-      ClusterSecrets secrets, RootPassword root, Function<KvorumCluster, String> trustedCas) {
+      ClusterSecrets secrets, RootCredentials root, Function<KvorumCluster, String> trustedCas) {
     this.secrets = secrets;
     this.root = root;
     this.trustedCas = trustedCas;
@@ -56,10 +56,7 @@ public final class StandbyCredentials {
         .filter(login -> !login.password().isEmpty());
   }
 
-  /**
-   * Says which of the source's credentials would not work after the promotion of a standby: root's
-   * password and the CA.
-   */
+  /** Says whether the source's root password and CA would stop working after the promotion. */
   public List<String> differencesFromSource(KvorumCluster cluster, boolean authEnabled) {
     if (!cluster.readOnlyStandby() || cluster.getSpec().standby() == null) {
       return List.of();

@@ -129,6 +129,24 @@ class CertificateKeeperTest {
   }
 
   @Test
+  void theAcceptedRootPasswordOutlivesItsSecretAndIsTriedAfterTheWantedOne() {
+    KvorumCluster cluster = Examples.cluster("  auth: {enabled: true}");
+    RootCredentials root = keeper.rootPassword();
+    assertThat(keeper.missing(cluster)).isEmpty();
+    root.createIfManaged(cluster, "old");
+    root.saveProven(cluster, "old");
+    assertThat(root.unproven(cluster)).isEmpty();
+
+    secrets.clear();
+    keeper.read(cluster);
+    keeper.apply(cluster, List.of(member), List.of(), StoreState.UNKNOWN);
+    root.createIfManaged(cluster, "new");
+    assertThat(secrets).containsKey(Names.operatorLogin("kv"));
+    assertThat(root.unproven(cluster)).contains("new");
+    assertThat(root.logins(cluster).map(it -> it.password())).containsExactly("new", "old");
+  }
+
+  @Test
   void aStandbyNamesARootPasswordAndACaThatAreNotTheSources() {
     KvorumCluster cluster =
         Examples.cluster(
@@ -136,6 +154,7 @@ class CertificateKeeperTest {
                 + "  standby: {endpoints: ['https://etcd:2379'], caSecretRef: ca,"
                 + " passwordSecretRef: source}");
     keeper.apply(cluster, List.of(member), List.of(), StoreState.UNKNOWN);
+    assertThat(keeper.missing(cluster)).containsExactlyInAnyOrder("ca", "source");
     secrets.put("source", Secrets.credentials(cluster, "theirs"));
     secrets.put("ca", secrets.get(certificate(Plane.PEER)));
     keeper.read(cluster);

@@ -9,11 +9,11 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Root's password: the one that is wanted, and the one that the store last accepted. */
-public final class RootPassword {
+public final class RootCredentials {
   private final ClusterSecrets secrets;
   private String lastProven = "";
 
-  RootPassword(ClusterSecrets secrets) {
+  RootCredentials(ClusterSecrets secrets) {
     this.secrets = secrets;
   }
 
