@@ -33,9 +33,22 @@ func (p plan) stepsFor(rows []row, paths []string) (steps []string) {
 	return steps
 }
 
+// unlisted returns the paths that no row matches.
+func unlisted(paths []string) []string {
+	paths = slices.Clone(paths)
+	for _, r := range append(requiredRows(), furtherRows()...) {
+		paths = slices.DeleteFunc(paths, pathPattern(r.paths).MatchString)
+	}
+	return paths
+}
+
 // chooseForChange selects what the tables of paths.go give for the changed paths.
 func (p plan) chooseForChange(c change, excluded []string) (selection, error) {
 	steps := append(strings.Fields(everyChange), p.stepsFor(requiredRows(), c.paths)...)
+	// One of the harness's tests fails until each file is in a row.
+	if len(unlisted(c.paths)) > 0 {
+		steps = append(steps, "harness")
+	}
 	further := p.stepsFor(furtherRows(), c.paths)
 	for _, name := range further {
 		if longer, err := p.choose(nil, excluded, append(steps, name)...); err == nil && longer.estimate() > changeLimit {

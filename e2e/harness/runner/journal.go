@@ -40,7 +40,23 @@ func openJournal(root string, s settings) (journal, error) {
 			}
 		}
 	}
-	return j, err
+	return j, errors.Join(err, j.dropChanged(newPlan(s)))
+}
+
+// dropChanged forgets the steps that .ci/run would choose for the changes since they passed.
+func (j journal) dropChanged(p plan) error {
+	for _, commit := range slices.Compact(slices.Sorted(maps.Values(j.resumed))) {
+		c, err := changeSince(j.root, commit)
+		if err != nil {
+			return err
+		}
+		again, err := p.chooseForChange(c, nil)
+		if err != nil {
+			return err
+		}
+		maps.DeleteFunc(j.resumed, func(step, passed string) bool { return passed == commit && len(c.paths) > 0 && again.has(step) })
+	}
+	return nil
 }
 
 // record notes a step as passed, unless the tree differs from the commit with which the run began.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"maps"
 	"os"
 	"path/filepath"
@@ -52,6 +53,19 @@ func TestAResumedRunHasOnlyWhatHasNotPassedAndNamesEachCommit(t *testing.T) {
 	j.print(&out)
 	if out.String() != "commit: "+second+"\nresumed: chart passed on the EARLIER commit "+first+"\nresumed: soak passed on this commit\n" {
 		t.Errorf("the report is:\n%s", &out)
+	}
+}
+
+func TestAResumedRunRepeatsTheTestsOfLaterChanges(t *testing.T) {
+	root, first := newCheckout(t)
+	j := mustOpen(t, root, settings{})
+	if err := errors.Join(j.record("mvnw-test"), j.record("soak")); err != nil {
+		t.Fatal(err)
+	}
+	writeFile(t, root, "mvnw")
+	j = mustOpen(t, root, settings{resume: true})
+	if !maps.Equal(j.resumed, map[string]string{"soak": first}) {
+		t.Errorf("the run resumes %v", j.resumed)
 	}
 }
 

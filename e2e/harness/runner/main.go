@@ -213,7 +213,14 @@ func run(s settings) (int, error) {
 	if err != nil {
 		return 2, err
 	}
+	_, clean := headOf(root)
+	if s.journaled && !clean {
+		fmt.Fprintln(os.Stderr, "e2e/ci: no result is saved for --resume, because the tree differs from its commit; see git status")
+	}
 	if !runSelection(chosen, env, progress, os.Stdout) {
+		if s.journaled && clean {
+			fmt.Fprintln(os.Stderr, "e2e/ci: to continue, repeat the command with --resume; without it, the saved results are dropped")
+		}
 		return 1, errors.New("the logs are in " + s.logs)
 	}
 	if temporary {

@@ -28,7 +28,7 @@ func requiredRows() []row {
 		{javaBuild + "operator/kubernetes/ operator/src/ operator/pom.xml crds/", "apiserver"},
 		{javaBuild + "*.java checks/", "lint-java"},
 		{"*.go checks/", "lint-go"},
-		{"*.js operator/console/pom.xml checks/", "lint-js"},
+		{"*.*js operator/console/pom.xml checks/", "lint-js"},
 		{javaBuild + "kvorum .ci/ .github/ e2e/ci e2e/*.go e2e/go. e2e/bench/ e2e/harness/ e2e/tools/docs/", "harness"},
 		{"charts/ crds/", "chart"},
 		{"*.md docs/ dev LICENSE NOTICE .editorconfig .gitignore", everyChange},
@@ -44,6 +44,7 @@ func furtherRows() []row {
 		{operatorCode + "README.md images/ e2e/kubernetes/", "real-node"},
 		{storageCode + memberCode, "histories"},
 		{"pom.xml .mvn/ store/*pom.xml store/native/ store/*/main/resources/META-INF/ store/*/main/resources/application.", "native-analysis"},
+		{"pom.xml store/*pom.xml", "clientv3 differential-3 gateway hostile upgrade-from-" + lastRelease},
 		{"store/raft/ store/mvcc/ store/core/ store/client/ store/migration/ store/member/ store/repository/ operator/core/ operator/engine/", "java-exhaustive"},
 
 		// The suites' own files.

@@ -53,11 +53,7 @@ func TestEveryStepIsInARowAndHasAnEstimate(t *testing.T) {
 }
 
 func TestEveryTrackedFileIsInARow(t *testing.T) {
-	files := trackedFiles(t)
-	for _, r := range allRows() {
-		files = slices.DeleteFunc(files, pathPattern(r.paths).MatchString)
-	}
-	if len(files) > 0 {
+	if files := unlisted(trackedFiles(t)); len(files) > 0 {
 		t.Errorf("add these files to a row of paths.go: %s", files)
 	}
 }
@@ -119,7 +115,10 @@ func TestAChangeOfEveryFileFitsTheLimitWithTheMainSuites(t *testing.T) {
 
 func TestAChangeRunsItsOwnTestsAndNoOthers(t *testing.T) {
 	for _, c := range []struct{ path, runs, leaves string }{
-		{"pom.xml", "native-analysis apiserver", "soak"},
+		{"pom.xml", "native-analysis apiserver clientv3 differential-3", "soak"},
+		{"store/raft/pom.xml", "clientv3 hostile upgrade-from-" + lastRelease, "soak"},
+		{"operator/console/x.mjs", "lint-js", "soak"},
+		{"in-no-row/file", "harness", "package"},
 		{"store/raft/src/main/java/RaftLoop.java", "java-exhaustive java-integration java-store-processes histories", "real-node"},
 		{"operator/core/src/main/java/Guards.java", "java-exhaustive java-operator-processes real-node", "histories"},
 		{"e2e/reliability/soak/soak_test.go", "soak", "java-integration"},

@@ -426,6 +426,10 @@ func application(name string) step {
 func (p plan) withLimits(s settings) plan {
 	set := func(steps []step) {
 		for i := range steps {
+			// The full run leaves no CPU time for background steps.
+			if s.journaled && steps[i].background() {
+				steps[i].cores = 1
+			}
 			switch {
 			case s.long:
 				steps[i].limit = 12 * time.Hour

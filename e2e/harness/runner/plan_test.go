@@ -44,6 +44,14 @@ func TestCIRunsEveryStepToItsEndOnAnyMachine(t *testing.T) {
 	}
 }
 
+func TestNoStepOfTheFullRunDependsOnIdleCores(t *testing.T) {
+	for _, s := range selected(t, fullRun).steps {
+		if s.background() {
+			t.Errorf("%s would starve", s.name)
+		}
+	}
+}
+
 func TestASuiteBringsWhatItNeedsAndNothingElse(t *testing.T) {
 	chosen := selected(t, "hostile")
 	if !chosen.has("hostile") || !chosen.has("package") || chosen.has("etcd") || chosen.has("mvnw-test") {
