@@ -12,7 +12,7 @@ check_exemptions() { # list
 # Prints the files that the list does not exempt, including those that Git does not know yet.
 new_files() { # list pathspec...
 	local file
-	git -c core.quotePath=false ls-files --cached --others --exclude-standard "${@:2}" | grep -vxFf "$1" | while read -r file; do
+	git ls-files -z --cached --others --exclude-standard "${@:2}" | grep -zvxFf "$1" | while IFS= read -r -d '' file; do
 		[ ! -f "$file" ] || echo "$file"
 	done
 }

@@ -7,7 +7,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . checks/common.bash
 command -v shellcheck >/dev/null || { echo "checks/scripts.sh: shellcheck is missing: apt-get install shellcheck" >&2; exit 2; }
 ACTIONLINT=1.7.12
-SHELL_SCRIPT='^(#!.*[/ ](ba|da)?sh( |$)|# shellcheck shell=)'
+SHELL_SCRIPT='^(#!.*[/ ](a|ba|da|k)?sh([[:space:]]|$)|# shellcheck shell=)'
 failed=0
 
 release/version --check || failed=1
@@ -31,7 +31,7 @@ for file in "${files[@]}"; do
 done
 [ ${#shells[@]} = 0 ] || shellcheck --severity=warning --external-sources "${shells[@]}" || failed=1
 
-unformatted=$(git ls-files '*.go' | xargs -r gofmt -l)
+unformatted=$(new_files /dev/null '*.go' | xargs -r -d '\n' gofmt -l)
 [ -z "$unformatted" ] || {
 	failed=1
 	printf 'not formatted, mend it with gofmt -w:\n%s\n' "$unformatted"
