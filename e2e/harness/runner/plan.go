@@ -193,7 +193,7 @@ func newPlan(s settings) plan {
 			{name: "image-archives", run: "python3 -B release/images_test.py", requires: []requirement{gcc, python}, cores: 1},
 		}},
 		{"docker", packaging, "the README's Docker command and the examples of the manual work with Docker and Podman, in namespaces of their own and without pulling an image", []step{
-			{name: "docker", run: "tools/docker/run.py", needs: built, cores: 1,
+			{name: "docker", run: "tools/docker/run.py", needs: built, cores: 2,
 				requires: []requirement{root, curl, debianKeys, debootstrap, dockerd, dockerPlugins, ip, podman, python, skopeo, slirp}},
 		}},
 		{"kubeadm", longRun, "a kubeadm control plane moves to Kvorum, survives faults, and moves back", []step{
