@@ -227,7 +227,7 @@ func (r *rig) occupyOn(m *local.Member, leftBytes int64) string {
 func (r *rig) walFiles() int {
 	files, err := os.ReadDir(filepath.Join(r.cluster.Members[0].Dir, "member", "log"))
 	r.must(err, "list the WAL")
-	return len(files)
+	return len(slices.DeleteFunc(files, func(f os.DirEntry) bool { return f.Name() == "lock" || strings.HasPrefix(f.Name(), "kvorum-identity") }))
 }
 
 func (r *rig) logLine(text string) string {
