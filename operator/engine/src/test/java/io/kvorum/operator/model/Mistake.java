@@ -89,8 +89,15 @@ enum Mistake {
         this,
         () ->
             run.world.reachedByBadRevision().stream()
-                .allMatch(member -> run.reported("RevisionProven", member)),
+                .allMatch(member -> namesBadRevision(run, member)),
         revert);
+  }
+
+  /** There is no trial before the first member has served. */
+  private static boolean namesBadRevision(MistakeHistory run, String member) {
+    return run.world.cluster.known().clusterID().isEmpty()
+        ? run.reported("Ready Bootstrapping", member + ": CrashLoopBackOff")
+        : run.reported("RevisionProven", member);
   }
 
   private Made deleteSecret(MistakeHistory run, String member) {

@@ -123,6 +123,12 @@ final class MistakeHistory {
           .as("the status names %s in %s", one.mistake(), reports)
           .isTrue();
     }
+    if (lastCopyIsBeingDeleted()) {
+      // A recovery would stop the pod, which is all that keeps this volume.
+      assertThat(reported("Progressing", "give up this copy")).as("it is refused").isTrue();
+      assertThat(isOnAnotherVolume("")).as("the last copy stays").isTrue();
+      return;
+    }
     history.note("the user corrects the mistakes");
     made.reversed().forEach(one -> one.correction().run());
     if (drainsWithoutBudget()) {
@@ -132,6 +138,12 @@ final class MistakeHistory {
     corrected = true;
     history.spec("hibernated", false);
     finish();
+  }
+
+  private boolean lastCopyIsBeingDeleted() {
+    return work == PlannedWork.QUORUM_RECOVERY
+        && !world.store.quorum()
+        && world.claims.values().stream().allMatch(claim -> claim.lost || claim.terminating);
   }
 
   /** A growing cluster briefly has two voters. Raft cannot replace either without a recovery. */
