@@ -102,9 +102,12 @@ final class Adopter {
             .inNamespace(cluster.getMetadata().getNamespace())
             .withName(Names.metricsService(name))
             .get();
-    if (metrics != null && Ownership.isManagedFor(metrics, name)) {
-      return metrics.getMetadata().getOwnerReferences().isEmpty();
+    if (metrics != null
+        && Ownership.isManagedFor(metrics, name)
+        && metrics.getMetadata().getOwnerReferences().isEmpty()) {
+      return true;
     }
+    // A reconcile that began before the deletion may have applied the Service again.
     return !members.isEmpty()
         && members.stream().allMatch(member -> member.getMetadata().getOwnerReferences().isEmpty());
   }

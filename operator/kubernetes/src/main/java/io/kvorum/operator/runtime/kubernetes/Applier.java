@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.ServerOptions;
 import io.kvorum.operator.desired.SpecMetadata;
@@ -82,6 +83,9 @@ final class Applier {
         applied.put(RefusalTracker.name(wanted), new Applied(text, before.at, before.metadata, before.content, now, found.getMetadata().getResourceVersion()));
         return;
       }
+      if (found != null && found.getMetadata().getOwnerReferences().isEmpty() && ownerIsDeleted(wanted)) {
+        return;
+      }
     }
     if (before != null) {
       // If this write fails, a revert must be written too: that clears the refusal, or undoes a write whose response was lost.
@@ -102,6 +106,14 @@ final class Applier {
     if (before != null && !Objects.equals(before.metadata.getUid(), written.getMetadata().getUid())) {
       recreated.accept(RefusalTracker.name(wanted));
     }
+  }
+
+  /** An orphan deletion may have begun during this reconcile. With its owner back, the object would be deleted, and so might the volumes. */
+  private boolean ownerIsDeleted(HasMetadata wanted) {
+    return wanted.getMetadata().getOwnerReferences().stream()
+        .filter(owner -> owner.getKind().equals(HasMetadata.getKind(KvorumCluster.class)))
+        .map(owner -> client.resources(KvorumCluster.class).inNamespace(wanted.getMetadata().getNamespace()).withName(owner.getName()).get())
+        .anyMatch(cluster -> cluster == null || cluster.isMarkedForDeletion());
   }
 
   /** The object without what Kubernetes changes by itself. */

@@ -3,6 +3,8 @@ package io.kvorum.operator.runtime.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.fabric8.kubernetes.api.model.ConfigMap;
+import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
 import io.fabric8.kubernetes.api.model.DeletionPropagation;
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.NodeBuilder;
@@ -20,6 +22,7 @@ import io.kvorum.operator.observe.Inventory.Volume;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.runtime.Owners;
+import java.time.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -117,6 +120,44 @@ class AdoptionIT extends ApiServerFixture {
                 text("kv-root", Secrets.PASSWORD),
                 fingerprint("kv-peer-ca")))
         .containsExactly(pod, password, authority);
+  }
+
+  @Test
+  void anOrphanDeletionIsSeenAlthoughARunningReconcileHasGivenTheServiceItsOwnerBack() {
+    formed();
+    var service = client.services().inNamespace(namespace).withName(Names.metricsService("kv"));
+    var owners = service.get().getMetadata().getOwnerReferences();
+
+    delete(DeletionPropagation.ORPHAN);
+    service.edit(it -> it.edit().editMetadata().withOwnerReferences(owners).endMetadata().build());
+
+    assertThat(runtime.surroundings().inventory().orphaned()).isTrue();
+  }
+
+  @Test
+  void aRemovedOwnerIsRepairedUnlessTheClusterIsBeingDeleted() {
+    Clock clock = Clock.systemUTC();
+    var applier =
+        new Applier(client, new RefusalTracker(clock), clock, _ -> Optional.of("changed"), _ -> {});
+    ConfigMap wanted =
+        new ConfigMapBuilder()
+            .withNewMetadata()
+            .withName("owned")
+            .withNamespace(namespace)
+            .withOwnerReferences(Owners.controlledBy(stored()))
+            .endMetadata()
+            .build();
+    var object = client.configMaps().inNamespace(namespace).withName("owned");
+    applier.apply(wanted);
+    object.edit(it -> it.edit().editMetadata().withOwnerReferences().endMetadata().build());
+    applier.apply(wanted);
+    assertThat(object.get().getMetadata().getOwnerReferences()).hasSize(1);
+    formed();
+
+    delete(DeletionPropagation.ORPHAN);
+    applier.apply(wanted);
+
+    assertThat(object.get().getMetadata().getOwnerReferences()).isEmpty();
   }
 
   @Test
