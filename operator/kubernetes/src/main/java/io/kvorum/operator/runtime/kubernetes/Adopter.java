@@ -107,7 +107,7 @@ final class Adopter {
         && metrics.getMetadata().getOwnerReferences().isEmpty()) {
       return true;
     }
-    // A reconcile that began before the deletion may have applied the Service again.
+    // A reconcile that began before the deletion may have created the Service again.
     return !members.isEmpty()
         && members.stream().allMatch(member -> member.getMetadata().getOwnerReferences().isEmpty());
   }
@@ -218,7 +218,9 @@ final class Adopter {
   }
 
   private void own(HasMetadata object, HasMetadata owner, List<String> finalizers) {
-    if (!hasNoController(object) || object.isMarkedForDeletion()) {
+    if (!hasNoController(object)
+        || object.isMarkedForDeletion()
+        || OrphanDeletion.mayHaveRemoved(client, Owners.controlledBy(owner), object)) {
       return;
     }
     Map<String, Object> metadata =

@@ -7,7 +7,6 @@ import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.ServerOptions;
 import io.kvorum.operator.desired.SpecMetadata;
@@ -33,6 +32,7 @@ import java.util.function.Function;
  */
 final class Applier {
   private static final Duration REPAIR = Duration.ofMinutes(1);
+  private static final int ATTEMPTS_MAX = 5;
 
   private final KubernetesClient client;
   private final RefusalTracker refusals;
@@ -83,37 +83,17 @@ final class Applier {
         applied.put(RefusalTracker.name(wanted), new Applied(text, before.at, before.metadata, before.content, now, found.getMetadata().getResourceVersion()));
         return;
       }
-      if (found != null && found.getMetadata().getOwnerReferences().isEmpty() && ownerIsDeleted(wanted)) {
-        return;
-      }
     }
     if (before != null) {
       // If this write fails, a revert must be written too: that clears the refusal, or undoes a write whose response was lost.
       applied.put(RefusalTracker.name(wanted), new Applied("", before.at, before.metadata, before.content, before.checked, before.version));
     }
-    HasMetadata written;
-    try {
-      written = write(wanted, Optional.ofNullable(before).map(Applied::metadata));
-    } catch (KubernetesClientException e) {
-      if (before == null || e.getCode() != HttpURLConnection.HTTP_CONFLICT) {
-        throw e;
-      }
-      // The object that we know is gone, and another one may have its name.
-      written = write(wanted, Optional.empty());
-    }
+    HasMetadata written = writeRetrying(wanted, Optional.ofNullable(before).map(Applied::metadata));
     ObjectMeta about = written.getMetadata().edit().withManagedFields().build();
     applied.put(RefusalTracker.name(wanted), new Applied(text, now, about, content(written), now, about.getResourceVersion()));
     if (before != null && !Objects.equals(before.metadata.getUid(), written.getMetadata().getUid())) {
       recreated.accept(RefusalTracker.name(wanted));
     }
-  }
-
-  /** An orphan deletion may have begun during this reconcile. With its owner back, the object would be deleted, and so might the volumes. */
-  private boolean ownerIsDeleted(HasMetadata wanted) {
-    return wanted.getMetadata().getOwnerReferences().stream()
-        .filter(owner -> owner.getKind().equals(HasMetadata.getKind(KvorumCluster.class)))
-        .map(owner -> client.resources(KvorumCluster.class).inNamespace(wanted.getMetadata().getNamespace()).withName(owner.getName()).get())
-        .anyMatch(cluster -> cluster == null || cluster.isMarkedForDeletion());
   }
 
   /** The object without what Kubernetes changes by itself. */
@@ -134,14 +114,23 @@ final class Applier {
     apply(wanted);
   }
 
+  /** A conflict means that the object has changed or gone since it was read. */
+  private HasMetadata writeRetrying(HasMetadata wanted, Optional<ObjectMeta> known) {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return write(wanted, known);
+      } catch (KubernetesClientException e) {
+        if (attempt == ATTEMPTS_MAX || e.getCode() != HttpURLConnection.HTTP_CONFLICT) {
+          throw e;
+        }
+      }
+    }
+  }
+
   /** @param known metadata of the object, when it is known to be ours */
   private HasMetadata write(HasMetadata wanted, Optional<ObjectMeta> known) {
-    HasMetadata found = known.isEmpty() ? found(wanted) : null;
-    if (found != null && Ownership.of(found, wanted) != Ownership.Owner.OURS) {
-      throw refusals.taken(wanted, found);
-    }
-    Optional<ObjectMeta> before = found == null ? known : Optional.of(found.getMetadata());
-    if (before.isEmpty()) {
+    HasMetadata found = found(wanted);
+    if (found == null) {
       if (!served(wanted)) {
         String why = "this Kubernetes cluster has no kind " + wanted.getKind() + " of " + wanted.getApiVersion();
         throw refusals.note(new Refusal(RefusalTracker.name(wanted), true, EventReason.OBJECT_REFUSED, why));
@@ -149,10 +138,16 @@ final class Applier {
       // Not by force: should somebody make one of this name right now, it stays his.
       return refusals.writing(wanted, true, () -> client.resource(wanted).fieldManager(Names.FIELD_MANAGER).serverSideApply());
     }
+    Optional<ObjectMeta> ours = known.filter(one -> Objects.equals(one.getUid(), found.getMetadata().getUid()));
+    if (ours.isEmpty() && Ownership.of(found, wanted) != Ownership.Owner.OURS) {
+      throw refusals.taken(wanted, found);
+    }
     HasMetadata precise = Serialization.clone(wanted);
-    precise.getMetadata().setUid(before.get().getUid());
+    precise.getMetadata().setUid(found.getMetadata().getUid());
+    precise.getMetadata().setResourceVersion(found.getMetadata().getResourceVersion());
+    precise.getMetadata().getOwnerReferences().removeIf(owner -> OrphanDeletion.mayHaveRemoved(client, owner, found));
     HasMetadata written = refusals.writing(wanted, false, () -> client.resource(precise).fieldManager(Names.FIELD_MANAGER).forceConflicts().serverSideApply());
-    SpecMetadata.leftovers(before.get(), wanted.getMetadata(), written.getMetadata()).ifPresent(patch -> new Writes(client, refusals).merge(written, patch));
+    SpecMetadata.leftovers(ours.orElse(found.getMetadata()), wanted.getMetadata(), written.getMetadata()).ifPresent(patch -> new Writes(client, refusals).merge(written, patch));
     return written;
   }
 

@@ -9,6 +9,10 @@ import io.fabric8.kubernetes.api.model.DeletionPropagation;
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.NodeBuilder;
 import io.fabric8.kubernetes.api.model.PersistentVolume;
+import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import io.fabric8.kubernetes.client.http.BasicBuilder;
+import io.fabric8.kubernetes.client.http.HttpRequest;
+import io.fabric8.kubernetes.client.http.Interceptor;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumCluster;
@@ -84,6 +88,17 @@ class AdoptionIT extends ApiServerFixture {
     runtime = runtime();
   }
 
+  private ConfigMap ownedConfigMap() {
+    return new ConfigMapBuilder()
+        .withNewMetadata()
+        .withName("owned")
+        .withLabels(Names.labels("kv"))
+        .withNamespace(namespace)
+        .withOwnerReferences(Owners.controlledBy(stored()))
+        .endMetadata()
+        .build();
+  }
+
   private Map<String, String> config() {
     return client.configMaps().inNamespace(namespace).withName("kv-0-config").get().getData();
   }
@@ -139,14 +154,7 @@ class AdoptionIT extends ApiServerFixture {
     Clock clock = Clock.systemUTC();
     var applier =
         new Applier(client, new RefusalTracker(clock), clock, _ -> Optional.of("changed"), _ -> {});
-    ConfigMap wanted =
-        new ConfigMapBuilder()
-            .withNewMetadata()
-            .withName("owned")
-            .withNamespace(namespace)
-            .withOwnerReferences(Owners.controlledBy(stored()))
-            .endMetadata()
-            .build();
+    ConfigMap wanted = ownedConfigMap();
     var object = client.configMaps().inNamespace(namespace).withName("owned");
     applier.apply(wanted);
     object.edit(it -> it.edit().editMetadata().withOwnerReferences().endMetadata().build());
@@ -158,6 +166,76 @@ class AdoptionIT extends ApiServerFixture {
     applier.apply(wanted);
 
     assertThat(object.get().getMetadata().getOwnerReferences()).isEmpty();
+  }
+
+  @Test
+  void theFirstReconcileOfAnOperatorDoesNotUndoAnOrphanDeletion() {
+    apply(FINAL_BACKUP);
+    formed();
+    runtime = runtime();
+    var beforeDeletion = runtime.surroundings();
+
+    delete(DeletionPropagation.ORPHAN);
+    runtime.applyBase(beforeDeletion);
+
+    assertThat(runtime.surroundings().inventory().orphaned()).isTrue();
+  }
+
+  @Test
+  void newContentIsWrittenWithoutUndoingAnOrphanDeletion() {
+    apply(FINAL_BACKUP);
+    formed();
+    apply(FINAL_BACKUP + ", services: {client: {labels: {team: blue}}}");
+    var beforeDeletion = runtime.surroundings();
+
+    delete(DeletionPropagation.ORPHAN);
+    runtime.applyBase(beforeDeletion);
+
+    KvorumCluster deleted = stored();
+    assertThat(client.services().inNamespace(namespace).list().getItems())
+        .anyMatch(service -> service.getMetadata().getLabels().containsKey("team"))
+        .noneMatch(service -> Owners.isOwner(deleted, service));
+    assertThat(client.secrets().inNamespace(namespace).list().getItems())
+        .isNotEmpty()
+        .noneMatch(secret -> Owners.isOwner(deleted, secret));
+  }
+
+  @Test
+  void aClusterThatWasReadBeforeItsOrphanDeletionDoesNotAdoptItsMembersAgain() {
+    formed();
+    var seen = runtime.surroundings();
+    delete(DeletionPropagation.ORPHAN);
+    seen.members().getFirst().setMetadata(member().getMetadata());
+
+    runtime.applyBase(seen);
+
+    assertThat(member().getMetadata().getOwnerReferences()).isEmpty();
+  }
+
+  @Test
+  void anOrphanDeletionBetweenAReadAndItsWriteIsNotUndone() {
+    formed();
+    ConfigMap wanted = ownedConfigMap();
+    client.resource(wanted).create();
+    var deleteBeforeWrite =
+        new Interceptor() {
+          @Override
+          public void before(BasicBuilder builder, HttpRequest request, RequestTags tags) {
+            if (request.method().equals("PATCH") && !stored().isMarkedForDeletion()) {
+              delete(DeletionPropagation.ORPHAN);
+            }
+          }
+        };
+
+    try (var delayed =
+        new KubernetesClientBuilder()
+            .withHttpClientBuilderConsumer(
+                http -> http.addOrReplaceInterceptor("delete", deleteBeforeWrite))
+            .build()) {
+      new Applier(delayed, new RefusalTracker(Clock.systemUTC()), Clock.systemUTC()).apply(wanted);
+    }
+
+    assertThat(client.resource(wanted).get().getMetadata().getOwnerReferences()).isEmpty();
   }
 
   @Test
