@@ -14,7 +14,7 @@ func startWithSmallMember(t *testing.T) (*rig, *local.Member) {
 	r := startOn(t, []int{1024, 1024, 64}, "--election-timeout=5000", "--max-wals=0", "--snapshot-count=1000000")
 	small := r.cluster.Members[2]
 	r.must(small.Stop(startLimit), "stop the small member")
-	r.client.SetEndpoints(r.cluster.Endpoints()[:2]...)
+	r.connectTo(r.cluster.Members[:2]...)
 	return r, small
 }
 

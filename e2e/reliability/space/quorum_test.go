@@ -28,7 +28,7 @@ func startLedByFirst(t *testing.T, volumeMiB int, flags ...string) (r *rig, lead
 	r = start(t, 3, volumeMiB, append(flags, "--heartbeat-interval=200", "--election-timeout=3000")...)
 	members := r.cluster.Members
 	r.moveLeaderTo(members[0])
-	r.client.SetEndpoints(members[0].Client)
+	r.connectTo(members[0])
 	return r, members[0], members[1], members[2]
 }
 
@@ -102,7 +102,7 @@ func (r *rig) mustBeUnavailable(err error, what string) {
 
 func TestALeaderWithoutRoomFallsBehindAndSaysWhyWhileTheOthersWrite(t *testing.T) {
 	r, full, second, third := startLedByFirst(t, 128)
-	r.client.SetEndpoints(second.Client, third.Client)
+	r.connectTo(second, third)
 	connection := r.clientOf(full).ActiveConnection()
 	watch, err := pb.NewWatchClient(connection).Watch(r.ctx)
 	r.must(err, "open a watch")
@@ -132,7 +132,7 @@ func TestALeaderWithoutRoomFallsBehindAndSaysWhyWhileTheOthersWrite(t *testing.T
 
 func TestABurstStopsNeitherOfTwoFollowersWithLittleRoom(t *testing.T) {
 	r, _, second, third := startLedByFirst(t, 256)
-	r.client.SetEndpoints(r.cluster.Endpoints()...)
+	r.connectTo(r.cluster.Members...)
 	r.occupyOn(second, 40*mib)
 	r.occupyOn(third, 40*mib)
 	r.fill(load{prefix: "large/", valueBytes: 1_000_000, perTxn: 1, clients: 32})

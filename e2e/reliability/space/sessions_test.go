@@ -11,10 +11,10 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-func (r *rig) clientOf(m *local.Member) *clientv3.Client {
+func (r *rig) clientOf(members ...*local.Member) *clientv3.Client {
 	r.Helper()
-	client, err := r.cluster.Client(m)
-	r.must(err, "connect to "+m.Name)
+	client, err := r.cluster.Client(members...)
+	r.must(err, "connect")
 	r.Cleanup(func() { _ = client.Close() })
 	return client
 }

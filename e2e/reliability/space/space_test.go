@@ -94,12 +94,12 @@ func TestAMemberThatSealsSlowlyDoesNotFillItsVolumeWithWAL(t *testing.T) {
 	r.must(r.cluster.Start(slow, "KVORUM_FAIL_POINT=mvcc.seal.before-force:200ms"), "restart with a slow disk")
 	r.must(r.cluster.AwaitAllHealthy(r.ctx, startLimit), "wait for all members")
 	// The slow member may need a snapshot, and then never learns the results of the proposals that the snapshot skips.
-	r.client.SetEndpoints(r.cluster.Endpoints()[:2]...)
+	r.connectTo(r.cluster.Members[:2]...)
 	// If the WAL kept each value too, at most 33 would fit.
 	if written := fillWithLargeValuesAndFree(r); written <= 33 {
 		t.Errorf("the volumes were full after %d values of 1 MB", written)
 	}
-	r.client.SetEndpoints(slow.Client)
+	r.connectTo(slow)
 	r.writesAgain()
 }
 

@@ -77,11 +77,12 @@ func startOn(t *testing.T, volumesMiB []int, flags ...string) *rig {
 		}
 	})
 	r.must(cluster.StartAll(startLimit), "start")
-	r.client, err = cluster.Client(cluster.Members...)
-	r.must(err, "connect")
-	t.Cleanup(func() { _ = r.client.Close() })
+	r.connectTo(cluster.Members...)
 	return r
 }
+
+// connectTo makes a new client, because SetEndpoints closes connections in the background, and a write that still picks one fails.
+func (r *rig) connectTo(members ...*local.Member) { r.client = r.clientOf(members...) }
 
 func (r *rig) mount(dir string, sizeMiB int) string {
 	r.must(os.MkdirAll(dir, 0o700), "create the mount point")
