@@ -24,7 +24,7 @@ for argument in "$@"; do
 		;;
 	native)
 		native=native
-		options+=(-Pnative)
+		options+=("-Dkvorum.native.dist=$root/store/server/target/kvorum-native")
 		;;
 	resolvers) resolvers=resolvers ;;
 	*) echo "images.sh: the argument $argument is unknown; usage: images.sh [quick] [native] [resolvers]" >&2 && exit 2 ;;
