@@ -21,6 +21,9 @@ public final class SpaceShortage implements MetricSource {
   /** A checkpoint or a compaction usually ends a shorter wait. */
   static final long WAIT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+  /** No entries wait while a leader is elected or prepares a snapshot, which is no recovery. */
+  static final long GAP_NANOS = TimeUnit.SECONDS.toNanos(5);
+
   private static final String STOPPED =
       "kvorum: this member has stopped replicating, because it has no disk space: ";
 
@@ -28,6 +31,7 @@ public final class SpaceShortage implements MetricSource {
   private final LongSupplier applied;
   private final LongSupplier nanoTime;
   private long progressNanos;
+  private long waitedNanos;
   private long seenApplied;
   private Optional<String> refusedSnapshot = Optional.empty();
   private volatile Optional<String> reason = Optional.empty();
@@ -38,6 +42,7 @@ public final class SpaceShortage implements MetricSource {
     this.applied = applied;
     this.nanoTime = nanoTime;
     this.progressNanos = nanoTime.getAsLong();
+    this.waitedNanos = progressNanos;
   }
 
   /** Returns a sentence for the status and for clients while this member has stopped. */
@@ -65,7 +70,11 @@ public final class SpaceShortage implements MetricSource {
     if (advanced) {
       refusedSnapshot = Optional.empty();
     }
-    if (advanced || !waiting) {
+    if (waiting) {
+      waitedNanos = now;
+    }
+    boolean inGap = reason.isPresent() && now - waitedNanos < GAP_NANOS;
+    if (advanced || !(waiting || inGap)) {
       progressNanos = now;
     }
     Optional<String> next =

@@ -130,6 +130,20 @@ class EntryAdmissionTest {
   }
 
   @Test
+  void aStoppedMemberIsStillReportedWhileItsLeaderChangesToASnapshot() {
+    now += SpaceShortage.WAIT_NANOS;
+    admission.entriesWait(true);
+
+    now += SpaceShortage.GAP_NANOS - 1;
+    admission.entriesWait(false);
+    assertThat(shortage.reason()).isPresent();
+
+    now += 1;
+    admission.entriesWait(false);
+    assertThat(shortage.reason()).as("no leader has the entries any more").isEmpty();
+  }
+
+  @Test
   void onlyAWaitWithoutProgressIsReported() {
     admission.entriesWait(true);
     assertThat(shortage.reason()).isEmpty();
