@@ -168,7 +168,7 @@ func (o options) run(ctx context.Context, benchmark func(*measure.Session), argu
 	table := fmt.Sprintf("`bench %s` on %s\n\n%s", strings.Join(arguments, " "), host, s.Results.Table())
 	fmt.Println(table)
 	figures, err := json.MarshalIndent(map[string]any{
-		"command": arguments, "machine": host, "versions": versions(s.Servers), "whole": len(s.Failures) == 0, "results": s.Results}, "", " ")
+		"command": arguments, "machine": host, "versions": versions(s.Servers), "whole": len(s.Failures) == 0, "trial": o.trial, "results": s.Results}, "", " ")
 	for name, content := range map[string]string{
 		"table.md": table, "results.json": string(figures), "ratios.svg": s.Results.RatiosChart(""), "curves.svg": s.Results.CurvesChart(),
 	} {

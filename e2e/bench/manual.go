@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
@@ -16,7 +17,7 @@ import (
 )
 
 // pages are those of the manual that have blocks, which report.Block describes.
-var pages = []string{"../docs/benchmarks.md", "../docs/internals/benchmarking.md"}
+var pages = []string{"../docs/benchmarks.md", "../README.md"}
 
 type placedBlock struct {
 	report.Block
@@ -28,7 +29,8 @@ func writeManual(ctx context.Context, arguments []string) error {
 	common := defaults()
 	flags := flag.NewFlagSet("manual", flag.ExitOnError)
 	common.declare(flags)
-	only := flags.String("only", "", "run only the commands that contain this text")
+	only := flags.String("only", "", "run only the commands of the comments that contain this text")
+	resume := flags.Bool("resume", false, "use the complete results that an earlier run has saved in -out, and measure only the others")
 	_ = flags.Parse(arguments)
 	lines, blocks, err := readBlocks(*only)
 	if err != nil {
@@ -45,6 +47,7 @@ func writeManual(ctx context.Context, arguments []string) error {
 		runs[i].out = filepath.Join(common.out, strings.Join(strings.Fields(strings.ReplaceAll(line, "-", " ")), "-"))
 	}
 	var failures []error
+	measured := map[string]report.Results{}
 	for i, o := range runs {
 		benchmark, err := o.parse(strings.Fields(lines[i]))
 		if err != nil {
@@ -53,18 +56,23 @@ func writeManual(ctx context.Context, arguments []string) error {
 		if o.trial {
 			o.rounds = 1
 		}
-		// A missed goal is a figure to publish, but an incomplete run changes nothing.
-		s := o.run(ctx, benchmark, strings.Fields(lines[i]))
-		if failures = append(failures, s.Failures...); len(s.Failures) == 0 {
-			for _, block := range blocks[lines[i]] {
-				failures = append(failures, block.write(&s.Results, o.trial))
+		results, saved := savedResults(o.out)
+		if !saved || !*resume {
+			// A missed goal is a figure to publish, but an incomplete run changes nothing.
+			s := o.run(ctx, benchmark, strings.Fields(lines[i]))
+			if results, failures = s.Results, append(failures, s.Failures...); len(s.Failures) > 0 {
+				continue
 			}
+		}
+		measured[lines[i]] = results
+		for _, block := range blocks[lines[i]] {
+			failures = append(failures, block.write(measured, o.trial))
 		}
 	}
 	return errors.Join(failures...)
 }
 
-// readBlocks returns the command lines that contain a text, and the blocks of each.
+// readBlocks returns the command lines of the comments that contain a text, and the blocks of each line.
 func readBlocks(only string) (lines []string, blocks map[string][]placedBlock, err error) {
 	blocks = map[string][]placedBlock{}
 	for _, page := range pages {
@@ -73,10 +81,12 @@ func readBlocks(only string) (lines []string, blocks map[string][]placedBlock, e
 			return nil, nil, fmt.Errorf("%w; run this command in the directory e2e", err)
 		}
 		for _, block := range report.Blocks(string(content)) {
-			if strings.Contains(block.Command, only) && blocks[block.Command] == nil {
-				lines = append(lines, block.Command)
+			for _, line := range block.Commands() {
+				if strings.Contains(block.Command, only) && !slices.Contains(lines, line) {
+					lines = append(lines, line)
+				}
+				blocks[line] = append(blocks[line], placedBlock{block, page})
 			}
-			blocks[block.Command] = append(blocks[block.Command], placedBlock{block, page})
 		}
 	}
 	return lines, blocks, nil
@@ -99,13 +109,32 @@ func (o options) forBlocks(blocks []placedBlock) (options, error) {
 	return o, nil
 }
 
-// write only checks the block after a trial, whose figures mean nothing.
-func (b placedBlock) write(results *report.Results, trial bool) error {
+// savedResults is not ok for a trial or an incomplete run.
+func savedResults(dir string) (results report.Results, ok bool) {
+	var saved struct {
+		Whole, Trial bool
+		Results      report.Results
+	}
+	content, err := os.ReadFile(filepath.Join(dir, "results.json"))
+	ok = err == nil && json.Unmarshal(content, &saved) == nil && saved.Whole && !saved.Trial
+	return saved.Results, ok
+}
+
+// write does nothing until all commands of the block are measured. It only checks the block after a trial, whose figures mean nothing.
+func (b placedBlock) write(measured map[string]report.Results, trial bool) error {
+	results := &report.Results{Servers: []string{report.Kvorum, report.Native}}
+	for _, line := range b.Commands() {
+		part, ok := measured[line]
+		if !ok {
+			return nil
+		}
+		results.Rows = append(results.Rows, part.Rows...)
+	}
 	if b.Chart != "" {
 		if trial {
 			return nil
 		}
-		return os.WriteFile(filepath.Join(filepath.Dir(b.page), b.Chart), []byte(results.RatiosChart("throughput, /s")), 0o644)
+		return os.WriteFile(filepath.Join(filepath.Dir(b.page), b.Chart), []byte(results.RatiosChart(": throughput, /s")), 0o644)
 	}
 	filled, err := b.Filled(results)
 	if err != nil || trial {

@@ -4,8 +4,12 @@ package main
 
 import (
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+
+	"kvorum.io/e2e/bench/measure"
+	"kvorum.io/e2e/bench/report"
 )
 
 func TestEveryCommentOfTheManualHasAValidCommandAndATable(t *testing.T) {
@@ -17,10 +21,9 @@ func TestEveryCommentOfTheManualHasAValidCommandAndATable(t *testing.T) {
 	unmatched := 0
 	for _, page := range pages {
 		content, _ := os.ReadFile(page)
-		unmatched += strings.Count(string(content), "<!-- bench")
+		unmatched += strings.Count(string(content), "<!-- bench") - len(report.Blocks(string(content)))
 	}
 	for _, line := range lines {
-		unmatched -= len(blocks[line])
 		o, err := options{server: "jvm", native: "native", scale: 1}.forBlocks(blocks[line])
 		if err == nil {
 			_, err = o.parse(strings.Fields(line))
@@ -31,5 +34,36 @@ func TestEveryCommentOfTheManualHasAValidCommandAndATable(t *testing.T) {
 	}
 	if unmatched != 0 {
 		t.Errorf("%d comments are not directly above a table or a chart", unmatched)
+	}
+}
+
+func TestATableIsWrittenOnlyWhenAllItsCommandsAreMeasured(t *testing.T) {
+	const table = "<!-- bench: one; two -->\n| Measure | JVM |\n|---|---:|\n| one | old |\n| two | old |\n"
+	block := placedBlock{report.Blocks(table)[0], filepath.Join(t.TempDir(), "page.md")}
+	if err := os.WriteFile(block.page, []byte(table), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	measured := map[string]report.Results{}
+	for i, want := range []string{table, strings.ReplaceAll(table, "old", "7")} {
+		var results report.Results
+		results.Add(report.Kvorum, block.Commands()[i], 7)
+		measured[block.Commands()[i]] = results
+		err := block.write(measured, false)
+		if got, _ := os.ReadFile(block.page); err != nil || string(got) != want {
+			t.Errorf("after %d commands: %v\n%s", i+1, err, got)
+		}
+	}
+}
+
+func TestOnlyACompleteMeasurementIsResumed(t *testing.T) {
+	for _, run := range []struct{ trial, fails bool }{{}, {trial: true}, {fails: true}} {
+		o := options{out: t.TempDir(), alone: true, trial: run.trial}
+		o.run(t.Context(), func(s *measure.Session) {
+			s.Results.Add(report.Kvorum, "Start, s", 7)
+			measure.Require(!run.fails, "the member has exited")
+		}, nil)
+		if results, ok := savedResults(o.out); ok == (run.trial || run.fails) || len(results.Rows) != 1 {
+			t.Errorf("%+v is resumed: %v, with %d rows", run, ok, len(results.Rows))
+		}
 	}
 }

@@ -83,7 +83,7 @@ func (c comparison) startAll(start func(measure.Server) measure.Cluster) (cluste
 	return clusters
 }
 
-// production is the manual's main table. Each workload of this list gives it a group of rows.
+// production measures requests with mTLS and authentication. Each workload of this list gives a group of rows.
 func production(c comparison) {
 	names := []string{"put-256b", "put-2k", "put-2k-one", "put-100k", "put-1m", "get", "get-one", "list", "watch-fanout", "connect"}
 	clusters := c.startAll(c.withAuth)

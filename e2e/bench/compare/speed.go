@@ -80,7 +80,7 @@ func speed(c comparison) {
 	for _, server := range c.Servers {
 		if chosen("registry") && !server.IsEtcd() {
 			c.Scope(server.Name, func() {
-				registry.NoteWatchDelay(c.Session, server, "A registry of 100,000 instances, without TLS: ", 100_000)
+				registry.NoteWatchDelay(c.Session, server, 100_000)
 			})
 		}
 	}

@@ -46,8 +46,8 @@ func Command(flags *flag.FlagSet) func(*measure.Session) {
 		r.measureWebhook()
 		r.measureRelist()
 		r.measureRepair()
-		r.goal("peak resident memory (MiB)", r.operator.peakMiB(), 512)
-		r.add("live heap (MiB)", r.operator.liveHeapMiB())
+		r.goal("peak resident memory, MiB", r.operator.peakMiB(), 512)
+		r.add("live heap, MiB", r.operator.liveHeapMiB())
 	}
 }
 
@@ -98,7 +98,7 @@ func (r *run) populate(program string) {
 	r.api.copyNode(node, 3, r.nodes)
 	r.api.copyCluster(r.clusters, r.nodes)
 	r.api.copyPod(pod, workloads, r.clusters, r.nodes)
-	r.add("start until ready (s)", measure.Timed(func() { r.startOperator(program, "") }))
+	r.add("start until ready, s", measure.Timed(func() { r.startOperator(program, "") }))
 	r.informers = r.proxy.informers()
 	r.await("all clusters are ready", func() bool { return r.api.readyClusters(r.operator.name) == r.clusters })
 	r.await("all workloads have users", func() bool { return r.members.users.Load() >= int64(workloads) })
@@ -114,8 +114,8 @@ func (r *run) measureIdle(period time.Duration) {
 	}
 	r.goal("requests per idle cluster and minute", float64(r.proxy.requests.Load()-requests)/float64(r.clusters)/time.Since(began).Minutes(), 2)
 	r.goal("writes while idle", float64(r.proxy.writes.Load()-writes), 0)
-	r.goal("CPU while idle (cores)", (r.operator.cpuSeconds()-cpu)/time.Since(began).Seconds(), 0.2)
-	r.add("of that, the JIT compiler (cores)", (r.operator.compilerSeconds()-compiling)/time.Since(began).Seconds())
+	r.goal("CPU while idle, cores", (r.operator.cpuSeconds()-cpu)/time.Since(began).Seconds(), 0.2)
+	r.add("of that, the JIT compiler, cores", (r.operator.compilerSeconds()-compiling)/time.Since(began).Seconds())
 }
 
 // measureWebhook includes the API server's own time for a dry run.
@@ -125,13 +125,13 @@ func (r *run) measureWebhook() {
 		millis = append(millis, 1000*measure.Timed(func() { r.api.inject(namespace(i%r.clusters), "?dryRun=All") }))
 	}
 	slices.Sort(millis)
-	r.goal("admission of a pod, p99 (ms)", report.Percentile(millis, 99), 100)
+	r.goal("p99 of a pod's admission, ms", report.Percentile(millis, 99), 100)
 }
 
 func (r *run) measureRelist() {
 	watches := r.proxy.expireWatches(r.informers)
 	r.proxy.throttling.Store(true)
-	r.add("listing again after 410, with 429 (s)", measure.Timed(func() {
+	r.add("listing again after 410, with 429, s", measure.Timed(func() {
 		r.await("all informers watch again", func() bool { return r.proxy.openWatches() >= watches })
 	}))
 	r.proxy.throttling.Store(false)
@@ -156,5 +156,5 @@ func (r *run) measureRepair() {
 		}
 		slowest = max(slowest, time.Since(began).Seconds())
 	}
-	r.goal("slowest new pod for a deleted one, while a sixth of the clusters is unreachable (s)", slowest, 5)
+	r.goal("slowest new pod for a deleted one, while a sixth of the clusters is unreachable, s", slowest, 5)
 }

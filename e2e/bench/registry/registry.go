@@ -36,7 +36,8 @@ type options struct {
 	instances, connections, services int
 	sidecars                         bool
 	phase                            time.Duration
-	prefix                           string
+	// prefix begins the label of each figure.
+	prefix string
 }
 
 // A run is one turn of one server.
@@ -74,12 +75,13 @@ func Command(flags *flag.FlagSet) func(*measure.Session) {
 	}
 }
 
-// NoteWatchDelay runs only the step change on one server. The labels of its figures begin with a prefix.
-func NoteWatchDelay(s *measure.Session, server measure.Server, prefix string, instances int) {
-	options{instances: instances, connections: defaultConnections, services: defaultServices, phase: defaultPhase, prefix: prefix}.turn(s, server, []string{"change"})
+// NoteWatchDelay runs only the step change on one server.
+func NoteWatchDelay(s *measure.Session, server measure.Server, instances int) {
+	options{instances: instances, connections: defaultConnections, services: defaultServices, phase: defaultPhase}.turn(s, server, []string{"change"})
 }
 
 func (o options) turn(s *measure.Session, server measure.Server, chosen []string) {
+	o.prefix = fmt.Sprintf("A registry of %s instances: ", report.Number(float64(o.instances)))
 	o.instances, o.connections, o.phase = max(s.Size(o.instances), instancesPerService), s.Size(o.connections), s.Period(o.phase)
 	if o.sidecars {
 		o.connections = o.instances

@@ -10,10 +10,7 @@ import (
 	"strings"
 )
 
-const (
-	chartWidth = 1000
-	legend     = "; orange: etcd, blue: JVM, green: native, grey: older build, black: no store"
-)
+const chartWidth = 1000
 
 var colors = map[string]string{Kvorum: "#2563eb", Native: "#059669", Old: "#94a3b8", Etcd: "#d97706", NoStore: "#0f172a"}
 
@@ -33,6 +30,14 @@ func (r *Results) AddPoint(server, title string, logarithmic bool, x, y float64)
 	r.Curves[i].Points[server] = append(r.Curves[i].Points[server], [2]float64{x, y})
 }
 
+func (r *Results) legend() (legend string) {
+	names := map[string]string{Etcd: "orange: etcd", Kvorum: "blue: JVM", Native: "green: native", Old: "grey: older build", NoStore: "black: no store"}
+	for _, server := range r.Servers {
+		legend += "; " + cmp.Or(names[server], server)
+	}
+	return legend
+}
+
 func text(x, y float64, anchor, content string) string {
 	return fmt.Sprintf(`<text x="%.0f" y="%.0f" text-anchor="%s" fill="#334155">%s</text>`+"\n", x, y, anchor, html.EscapeString(content))
 }
@@ -47,28 +52,26 @@ func frame(height float64, title, body string) string {
 
 // RatiosChart draws the rows whose label has this suffix as SVG. A bar to the right is better than etcd.
 func (r *Results) RatiosChart(suffix string) string {
-	// A bar ends at 32 times better or worse.
-	const zero, perDoubling, doublingsMax, rowHeight = 780.0, 35.0, 5.0, 22.0
+	// A bar ends at 4 times better or worse.
+	const zero, perDoubling, doublingsMax, barHeight = 720.0, 100.0, 2.0, 13.0
 	body, y := "", 40.0
 	for _, row := range r.Rows {
 		servers := slices.DeleteFunc(slices.Clone(r.Servers), func(server string) bool { _, ok := row.advantage(server, Etcd); return !ok })
 		if len(servers) == 0 || !strings.HasSuffix(row.Label, suffix) {
 			continue
 		}
-		body += text(560, y+14, "end", row.Label)
+		body += text(440, y+7+barHeight*float64(len(servers))/2, "end", strings.TrimSuffix(row.Label, suffix))
 		for i, server := range servers {
 			advantage, _ := row.advantage(server, Etcd)
-			length, height := max(-doublingsMax, min(doublingsMax, math.Log2(advantage)))*perDoubling, (rowHeight-6)/float64(len(servers))
+			length, top := max(-doublingsMax, min(doublingsMax, math.Log2(advantage)))*perDoubling, y+3+float64(i)*barHeight
 			body += fmt.Sprintf(`<rect x="%.1f" y="%.1f" width="%.1f" height="%.1f" fill="%s"/>`+"\n",
-				zero+min(0, length), y+3+float64(i)*height, max(1, math.Abs(length)), height, colors[server])
-			if server == Kvorum {
-				body += text(zero+length+math.Copysign(18, length), y+14, "middle", fmt.Sprintf("%.2f", advantage))
-			}
+				zero+min(0, length), top, max(1, math.Abs(length)), barHeight-1, colors[server])
+			body += text(zero+length+math.Copysign(18, length), top+11, "middle", fmt.Sprintf("%.2f", advantage))
 		}
-		y += rowHeight
+		y += 9 + barHeight*float64(len(servers))
 	}
 	body += fmt.Sprintf(`<path d="M%.0f 36V%.0f" stroke="#334155"/>`+"\n", zero, y) + text(zero, 34, "middle", "as etcd")
-	return frame(y+12, "How many times better than etcd (right), or worse (left)"+legend, body)
+	return frame(y+12, "How many times better than etcd (right), or worse (left)"+r.legend(), body)
 }
 
 // CurvesChart draws a panel for each curve as SVG.
@@ -92,7 +95,7 @@ func (r *Results) CurvesChart() string {
 			body += fmt.Sprintf(`<polyline points="%s" fill="none" stroke="%s" stroke-width="2"/>`+"\n", points, colors[server])
 		}
 	}
-	return frame(40+float64(len(r.Curves))*pitch, "One member"+legend, body)
+	return frame(40+float64(len(r.Curves))*pitch, "One member"+r.legend(), body)
 }
 
 type axis struct {

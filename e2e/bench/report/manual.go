@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// A Block is a table or a chart of the manual. The comment above it has the command that measures it:
+// A Block is a table or a chart of the manual. The comment above it has the commands that measure it, separated by "; ":
 //
 //	<!-- bench: compare -parts production -->
 //	| Workload | Measure | etcd | JVM | Native |
@@ -44,6 +44,9 @@ func cellsOf(line string) []string {
 	}
 	return cells
 }
+
+// Commands returns the command lines of the comment.
+func (b Block) Commands() []string { return strings.Split(b.Command, "; ") }
 
 // Servers returns those that a table has columns for.
 func (b Block) Servers() (servers []string) {
