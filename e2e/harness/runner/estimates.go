@@ -14,7 +14,7 @@ func estimates() map[string]int {
 		"package": 150, "etcd": 150, "go-programs": 40, "kubernetes-programs": 90, "s3-server": 40, "storage-emulators": 60,
 		"images-" + lastRelease: 240,
 		// Java tests and linters.
-		"mvnw-test": 660, "java-simulations": 150, "java-exhaustive": 600,
+		"mvnw-test": 660, "java-simulations": 150, "java-exhaustive": 1000,
 		"java-integration": 290, "java-store-processes": 240, "java-operator-processes": 380, "apiserver": 280,
 		"lint-java": 90, "lint-go": 100, "lint-js": 10, "lint-scripts": 20, "lint-prose": 20, "harness": 45, "chart": 10,
 		// Compatibility.
