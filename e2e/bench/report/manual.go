@@ -58,13 +58,18 @@ func (b Block) Servers() (servers []string) {
 	return servers
 }
 
-// Filled returns the text of a table with new figures. It keeps the columns that name no server.
+// Filled returns the text of a table with new figures. It keeps the labels and the column Goal.
 func (b Block) Filled(results *Results) (string, error) {
 	heads, lines, base := cellsOf(b.lines[0]), slices.Clone(b.lines), ""
 	if slices.Contains(heads, Etcd) {
 		base = Etcd
 	}
 	names := make([]string, max(0, slices.IndexFunc(heads, func(head string) bool { return serverOfHead[head] != "" })))
+	for _, head := range heads[len(names):] {
+		if serverOfHead[head] == "" && head != "Goal" {
+			return "", fmt.Errorf("the table of %q has the column %q; use etcd, JVM, Native, No store or Goal", b.Command, head)
+		}
+	}
 	for at := 2; at < len(lines); at++ {
 		cells := cellsOf(lines[at])
 		if len(cells) != len(heads) {

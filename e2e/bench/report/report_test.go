@@ -101,6 +101,8 @@ func TestATableOfTheManualSelectsItsFigures(t *testing.T) {
 	expect(t, filled, strings.Replace(blocks[1].Text, "7", "0.8", 1))
 	_, err := blocks[2].Filled(measured())
 	expect(t, err != nil && strings.Contains(err.Error(), `no row "Stop, s"`), true)
+	_, err = Blocks(strings.Replace(blocks[0].Text, "JVM", "JMV", 1))[0].Filled(measured())
+	expect(t, err != nil && strings.Contains(err.Error(), `the column "JMV"`), true)
 	expect(t, blocks[3].Chart, "a/b.svg")
 }
 
