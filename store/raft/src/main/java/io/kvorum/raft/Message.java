@@ -14,9 +14,9 @@ import java.util.List;
  *     READ_INDEX_RESPONSE: term at {@code index}, or 0 if unknown
  * @param index APPEND: index before the first entry; APPEND_RESPONSE: last index now matched, or the rejected index; votes: candidate's last index; READ_INDEX_RESPONSE: the read index
  * @param commit sender's commit index
- * @param reject the answer is no; HEARTBEAT_RESPONSE: the sender is slow or stalled and should not take over
- * @param rejectHint APPEND_RESPONSE: where the leader should try next (thesis' term-skipping hint)
- * @param context READ_INDEX, its response, HEARTBEAT and its response: identifies the read round; VOTE: 1 when the leader asked for this election (transfer)
+ * @param wireFlag only for copying a message; see {@link #isRejected} and {@link #isSenderSlow}
+ * @param wireHint only for copying a message; see {@link #rejectHint} and {@link #senderSnapshotIndex}
+ * @param wireContext only for copying a message; see {@link #readId}, {@link #isTransferElection}, {@link #transferee} and {@link #wantsSnapshot}
  * @param entries APPEND: the entries; PROPOSE: forwarded proposals (term and index 0)
  * @param snapshot SNAPSHOT and REPAIR_SNAPSHOT: what is being installed, else null
  */
@@ -28,23 +28,80 @@ public record Message(
     long logTerm,
     long index,
     long commit,
-    boolean reject,
-    long rejectHint,
-    long context,
+    boolean wireFlag,
+    long wireHint,
+    long wireContext,
     List<Entry> entries,
     SnapshotMeta snapshot) {
+  /** The {@code wireContext} that says yes in {@link #isTransferElection} and {@link #wantsSnapshot}. */
+  public static final long CONTEXT_YES = 1;
+
+  /** Whether the response to an APPEND, a vote or a READ_INDEX is no. */
+  public boolean isRejected() {
+    require(type == Type.APPEND_RESPONSE || type == Type.PRE_VOTE_RESPONSE || type == Type.VOTE_RESPONSE || type == Type.READ_INDEX_RESPONSE);
+    return wireFlag;
+  }
+
+  /** Whether the sender of a HEARTBEAT_RESPONSE is slow or stalled, and should not take over. */
+  public boolean isSenderSlow() {
+    require(type == Type.HEARTBEAT_RESPONSE);
+    return wireFlag;
+  }
+
+  /** Where the leader should try next after a rejected APPEND (thesis' term-skipping hint). */
+  public long rejectHint() {
+    require(type == Type.APPEND_RESPONSE);
+    return wireHint;
+  }
+
+  /** The index of the snapshot that the sender of a REPAIR_RESPONSE has. */
+  public long senderSnapshotIndex() {
+    require(type == Type.REPAIR_RESPONSE);
+    return wireHint;
+  }
+
+  /** Identifies the read round of a HEARTBEAT, or the request of a READ_INDEX. The response repeats it. */
+  public long readId() {
+    require(type == Type.HEARTBEAT || type == Type.HEARTBEAT_RESPONSE || type == Type.READ_INDEX || type == Type.READ_INDEX_RESPONSE);
+    return wireContext;
+  }
+
+  /** Whether the leader has asked for the election of a VOTE or PRE_VOTE. */
+  public boolean isTransferElection() {
+    require(type == Type.VOTE || type == Type.PRE_VOTE);
+    return wireContext == CONTEXT_YES;
+  }
+
+  /** The voter that a TRANSFER_LEADER names, or 0 for the one that is furthest ahead. */
+  public long transferee() {
+    require(type == Type.TRANSFER_LEADER);
+    return wireContext;
+  }
+
+  /** Whether the sender of a REPAIR_REQUEST would also take a snapshot that covers the entry. */
+  public boolean wantsSnapshot() {
+    require(type == Type.REPAIR_REQUEST);
+    return wireContext == CONTEXT_YES;
+  }
+
+  private void require(boolean hasField) {
+    if (!hasField) {
+      throw new IllegalStateException("a message of the type " + type + " has no such field");
+    }
+  }
+
   public Message withCommit(long newCommit) {
-    return new Message(type, from, to, term, logTerm, index, newCommit, reject, rejectHint, context, entries, snapshot);
+    return new Message(type, from, to, term, logTerm, index, newCommit, wireFlag, wireHint, wireContext, entries, snapshot);
   }
 
   /** Gives all entries this time. Their data is shared, not copied. */
   public Message withEntryTime(long timeMillis) {
     List<Entry> stamped = entries.stream().map(entry -> new Entry(entry.term(), entry.index(), entry.type(), timeMillis, entry.data())).toList();
-    return new Message(type, from, to, term, logTerm, index, commit, reject, rejectHint, context, stamped, snapshot);
+    return new Message(type, from, to, term, logTerm, index, commit, wireFlag, wireHint, wireContext, stamped, snapshot);
   }
 
   public Message withoutEntries() {
-    return new Message(type, from, to, term, logTerm, index, commit, reject, rejectHint, context, List.of(), snapshot);
+    return new Message(type, from, to, term, logTerm, index, commit, wireFlag, wireHint, wireContext, List.of(), snapshot);
   }
 
   /** The ordinals are part of the peer format. */
@@ -65,11 +122,11 @@ public record Message(
     READ_INDEX_RESPONSE,
     /** The leader tells a caught-up follower to campaign at once. */
     TIMEOUT_NOW,
-    /** A follower forwards a transfer request to the leader ({@code context} = transferee). */
+    /** A follower forwards a transfer request to the leader. */
     TRANSFER_LEADER,
-    /** Asks for entry {@code index} of term {@code logTerm} and its successors. With {@code context} 1, a snapshot that covers it is welcome too. */
+    /** Asks for entry {@code index} of term {@code logTerm} and its successors. */
     REPAIR_REQUEST,
-    /** Has those entries, or none. {@code logTerm} is the term at {@code commit}, and {@code rejectHint} is the index of the sender's snapshot. */
+    /** Has those entries, or none. {@code logTerm} is the term at {@code commit}. */
     REPAIR_RESPONSE,
     /** A snapshot that a REPAIR_REQUEST has asked for. Its sender need not be the leader. */
     REPAIR_SNAPSHOT;

@@ -47,9 +47,9 @@ final class MessageCodec {
             .setLogTerm(message.logTerm())
             .setIndex(message.index())
             .setCommit(message.commit())
-            .setReject(message.reject())
-            .setRejectHint(message.rejectHint())
-            .setContext(message.context());
+            .setReject(message.wireFlag())
+            .setRejectHint(message.wireHint())
+            .setContext(message.wireContext());
     for (Entry entry : message.entries()) {
       out.addEntries(
           LogEntry.newBuilder()

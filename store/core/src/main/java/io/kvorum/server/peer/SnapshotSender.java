@@ -207,7 +207,7 @@ public final class SnapshotSender implements Consumer<Message>, AutoCloseable {
 
   private static Message withMeta(Message m, SnapshotMeta meta) {
     return new Message(
-        m.type(), m.from(), m.to(), m.term(), m.logTerm(), m.index(), m.commit(), m.reject(), m.rejectHint(), m.context(), m.entries(), meta);
+        m.type(), m.from(), m.to(), m.term(), m.logTerm(), m.index(), m.commit(), m.wireFlag(), m.wireHint(), m.wireContext(), m.entries(), meta);
   }
 
   private boolean send(SnapshotCall call, SnapshotFiles files, Message message)

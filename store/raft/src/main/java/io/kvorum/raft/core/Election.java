@@ -170,11 +170,11 @@ final class Election {
 
   void onPreVoteResponse(Message m) {
     parts.log.learnCommit(m.commit(), m.logTerm());
-    if (parts.roles.role() != Role.PRE_CANDIDATE || (!m.reject() && m.term() != parts.roles.term() + 1)) {
+    if (parts.roles.role() != Role.PRE_CANDIDATE || (!m.isRejected() && m.term() != parts.roles.term() + 1)) {
       return;
     }
     // A repeated request may turn a refusal into a grant.
-    preVotes.merge(m.from(), !m.reject(), Boolean::logicalOr);
+    preVotes.merge(m.from(), !m.isRejected(), Boolean::logicalOr);
     switch (count(preVotes)) {
       case WON -> {
         if (mayCampaign()) {
@@ -193,7 +193,7 @@ final class Election {
   void onVoteResponse(Message m) {
     parts.log.learnCommit(m.commit(), m.logTerm());
     if (!votes.isEmpty()) {
-      votes.putIfAbsent(m.from(), !m.reject());
+      votes.putIfAbsent(m.from(), !m.isRejected());
       decide();
     }
   }

@@ -125,7 +125,7 @@ final class EntryRepair {
     parts.outbox.send(
         parts.outbox.repairResponse(
             m.from(), m.index(), entries, log.commit(), log.term(log.commit()), snapshot.index()));
-    if (entries.isEmpty() && m.context() == 1 && snapshot.index() >= m.index()) {
+    if (entries.isEmpty() && m.wantsSnapshot() && snapshot.index() >= m.index()) {
       parts.outbox.send(parts.outbox.repairSnapshot(m.from(), snapshot));
     }
   }
@@ -163,7 +163,7 @@ final class EntryRepair {
       log.fetched(own);
       resume();
       parts.replication.entriesFetched();
-    } else if (m.index() == asked && m.rejectHint() >= asked && isPreferredSource(m.from())) {
+    } else if (m.index() == asked && m.senderSnapshotIndex() >= asked && isPreferredSource(m.from())) {
       snapshotSource = m.from();
       sourceRespondedAtTick = waitedTicks;
     }

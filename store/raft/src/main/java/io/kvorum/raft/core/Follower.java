@@ -99,7 +99,7 @@ final class Follower {
       }
       parts.log.commitTo(m.commit());
     }
-    parts.outbox.send(parts.outbox.heartbeatResponse(m.from(), parts.roles.term(), parts.log.commit(), m.context(), parts.health != Health.GOOD || parts.log.missing() != 0));
+    parts.outbox.send(parts.outbox.heartbeatResponse(m.from(), parts.roles.term(), parts.log.commit(), m.readId(), parts.health != Health.GOOD || parts.log.missing() != 0));
   }
 
   /** Returns whether the snapshot is to be installed. */

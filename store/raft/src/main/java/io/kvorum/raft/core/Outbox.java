@@ -66,9 +66,12 @@ final class Outbox {
     return new Message(Message.Type.HEARTBEAT_RESPONSE, self, to, term, 0, 0, commit, slow, 0, round, List.of(), null);
   }
 
-  /** A message that says no more than its type, term and context. */
-  Message plain(Message.Type type, long to, long term, long commit, long context) {
-    return new Message(type, self, to, term, 0, 0, commit, false, 0, context, List.of(), null);
+  Message transferRequest(long to, long transferee) {
+    return new Message(Message.Type.TRANSFER_LEADER, self, to, 0, 0, 0, 0, false, 0, transferee, List.of(), null);
+  }
+
+  Message timeoutNow(long to, long term) {
+    return new Message(Message.Type.TIMEOUT_NOW, self, to, term, 0, 0, 0, false, 0, 0, List.of(), null);
   }
 
   Message append(long to, long term, long previousIndex, long previousTerm, long commit, List<Entry> entries) {
@@ -84,7 +87,7 @@ final class Outbox {
   }
 
   Message vote(Message.Type type, long to, long term, long lastIndex, long lastTerm, boolean transfer) {
-    return new Message(type, self, to, term, lastTerm, lastIndex, 0, false, 0, transfer ? 1 : 0, List.of(), null);
+    return new Message(type, self, to, term, lastTerm, lastIndex, 0, false, 0, transfer ? Message.CONTEXT_YES : 0, List.of(), null);
   }
 
   Message voteAnswer(Message.Type type, long to, long term, boolean granted, long commit, long commitTerm) {
@@ -96,7 +99,7 @@ final class Outbox {
   }
 
   Message repairRequest(long to, long index, long term, boolean snapshot) {
-    return new Message(Message.Type.REPAIR_REQUEST, self, to, 0, term, index, 0, false, 0, snapshot ? 1 : 0, List.of(), null);
+    return new Message(Message.Type.REPAIR_REQUEST, self, to, 0, term, index, 0, false, 0, snapshot ? Message.CONTEXT_YES : 0, List.of(), null);
   }
 
   Message repairResponse(long to, long index, List<Entry> entries, long commit, long commitTerm, long snapshotIndex) {

@@ -132,10 +132,10 @@ public final class RaftCore {
   /** Returns whether the message of a higher term is to be handled. */
   private boolean adoptTerm(Message m) {
     boolean asksVote = m.type() == Message.Type.VOTE || m.type() == Message.Type.PRE_VOTE;
-    if (asksVote && m.context() != 1 && parts.roles.hearsLeader()) {
+    if (asksVote && !m.isTransferElection() && parts.roles.hearsLeader()) {
       return false;
     }
-    boolean keepsTerm = m.type() == Message.Type.PRE_VOTE || (m.type() == Message.Type.PRE_VOTE_RESPONSE && !m.reject());
+    boolean keepsTerm = m.type() == Message.Type.PRE_VOTE || (m.type() == Message.Type.PRE_VOTE_RESPONSE && !m.isRejected());
     if (!keepsTerm) {
       parts.roles.becomeFollower(m.term(), isFromLeader(m.type()) ? m.from() : 0);
     }
@@ -182,7 +182,7 @@ public final class RaftCore {
       case PROPOSE -> parts.proposing.onPropose(m);
       case READ_INDEX -> parts.reads.onReadIndex(m);
       case READ_INDEX_RESPONSE -> parts.reads.onReadIndexResponse(m);
-      case TRANSFER_LEADER -> parts.transfer.request(m.context());
+      case TRANSFER_LEADER -> parts.transfer.request(m.transferee());
       case REPAIR_REQUEST -> parts.repair.onRequest(m);
       case REPAIR_RESPONSE -> parts.repair.onResponse(m);
       case REPAIR_SNAPSHOT -> {

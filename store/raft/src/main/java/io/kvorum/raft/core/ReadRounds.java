@@ -76,7 +76,7 @@ final class ReadRounds {
     if (!parts.roles.isLeader() || held >= WAITING_MAX) {
       return;
     }
-    Asked asked = new Asked(m.from(), m.context());
+    Asked asked = new Asked(m.from(), m.readId());
     if (completesQuorum(m)) {
       answer(asked, parts.log.commit());
     } else {
@@ -92,11 +92,11 @@ final class ReadRounds {
   }
 
   void onReadIndexResponse(Message m) {
-    List<Asked> reads = forwarded.remove(m.context());
+    List<Asked> reads = forwarded.remove(m.readId());
     if (reads != null) {
       // The APPEND with this commit index may be waiting behind large entries.
       parts.log.learnCommit(m.index(), m.logTerm());
-      finish(reads, m.reject() ? -1 : m.index());
+      finish(reads, m.isRejected() ? -1 : m.index());
     }
   }
 

@@ -235,7 +235,7 @@ final class Replication {
     if (p == null || m.index() > parts.log.lastIndex()) {
       return;
     }
-    if (m.reject()) {
+    if (m.isRejected()) {
       long hint = m.logTerm() > 0 ? parts.log.lastAtOrBelowTerm(m.rejectHint(), m.logTerm()) : m.rejectHint();
       if (p.rejected(m.index(), hint)) {
         due = true;
@@ -264,13 +264,13 @@ final class Replication {
     if (p.recentTicks < recent) {
       p.heartbeatAnswered(parts.log.lastIndex());
     }
-    p.slow = m.reject();
+    p.slow = m.isSenderSlow();
     p.recentTicks = recent;
     if (p.poke || p.state() == Progress.State.PROBE) {
       due = true;
     }
-    if (m.context() > p.confirmedRound) {
-      p.confirmedRound = m.context();
+    if (m.readId() > p.confirmedRound) {
+      p.confirmedRound = m.readId();
       parts.reads.confirmed();
     }
   }

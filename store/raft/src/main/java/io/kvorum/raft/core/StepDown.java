@@ -5,7 +5,7 @@ package io.kvorum.raft.core;
  * space counts as stalled.
  *
  * <ol>
- *   <li>Followers set {@code reject} in their heartbeat responses while their own {@link Health} is
+ *   <li>Followers call themselves slow in their heartbeat responses while their own {@link Health} is
  *       not good. Releases that do not know the flag neither set nor read it.
  *   <li>A stalled leader looks for a healthy voter. If its WAL has stalled it cannot vote, so the
  *       healthy voters must be a quorum by themselves. Otherwise it stays the leader: an election

@@ -1,6 +1,5 @@
 package io.kvorum.raft.core;
 
-import io.kvorum.raft.Message;
 import io.kvorum.raft.Role;
 
 /**
@@ -48,7 +47,7 @@ final class Transfer {
   void request(long target) {
     if (parts.roles.role() == Role.FOLLOWER && parts.roles.leader() != 0) {
       long leader = parts.roles.leader();
-      parts.outbox.send(parts.outbox.plain(Message.Type.TRANSFER_LEADER, leader, 0, 0, target));
+      parts.outbox.send(parts.outbox.transferRequest(leader, target));
     } else if (parts.roles.isLeader()) {
       begin(target == 0 ? parts.replication.furthestVoter() : target);
     }
@@ -78,7 +77,7 @@ final class Transfer {
   }
 
   private void sendTimeoutNow() {
-    parts.outbox.send(parts.outbox.plain(Message.Type.TIMEOUT_NOW, transferee, parts.roles.term(), 0, 0));
+    parts.outbox.send(parts.outbox.timeoutNow(transferee, parts.roles.term()));
   }
 
   void tick() {

@@ -67,7 +67,7 @@ final class Checker {
   }
 
   void sends(Message m) {
-    if (m.type() == Message.Type.VOTE_RESPONSE && !m.reject()) {
+    if (m.type() == Message.Type.VOTE_RESPONSE && !m.isRejected()) {
       long first = votes.computeIfAbsent(new Ballot(m.from(), m.term()), _ -> m.to());
       require(first == m.to(), "election safety: double vote of member " + m.from() + " in term " + m.term() + ", for " + first + " and " + m.to());
     }

@@ -160,7 +160,7 @@ class SafetyGuardsTest {
             List.of(),
             null));
     assertThat(sent).extracting(Message::type).containsExactly(Type.VOTE_RESPONSE);
-    return !sent.getFirst().reject();
+    return !sent.getFirst().isRejected();
   }
 
   private void tick(int ticks) {

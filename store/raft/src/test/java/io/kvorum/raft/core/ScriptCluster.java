@@ -248,16 +248,16 @@ final class ScriptCluster {
     text +=
         switch (m.type()) {
           case APPEND -> " prev=" + m.index() + "/" + m.logTerm() + " commit=" + m.commit();
-          case APPEND_RESPONSE -> m.reject() ? " rejected=" + m.index() + " hint=" + m.rejectHint() + "/" + m.logTerm() : " match=" + m.index();
-          case HEARTBEAT, HEARTBEAT_RESPONSE -> " commit=" + m.commit() + (m.context() == 0 ? "" : " round=" + m.context());
-          case PRE_VOTE, VOTE -> " last=" + m.index() + "/" + m.logTerm() + (m.context() == 1 ? " transfer" : "");
-          case PRE_VOTE_RESPONSE, VOTE_RESPONSE -> m.reject() ? " no" : " yes";
+          case APPEND_RESPONSE -> m.isRejected() ? " rejected=" + m.index() + " hint=" + m.rejectHint() + "/" + m.logTerm() : " match=" + m.index();
+          case HEARTBEAT, HEARTBEAT_RESPONSE -> " commit=" + m.commit() + (m.readId() == 0 ? "" : " round=" + m.readId());
+          case PRE_VOTE, VOTE -> " last=" + m.index() + "/" + m.logTerm() + (m.isTransferElection() ? " transfer" : "");
+          case PRE_VOTE_RESPONSE, VOTE_RESPONSE -> m.isRejected() ? " no" : " yes";
           case SNAPSHOT, REPAIR_SNAPSHOT -> " " + m.snapshot().index() + "/" + m.snapshot().term() + " " + show(m.snapshot().membership());
           case PROPOSE, TIMEOUT_NOW -> "";
-          case READ_INDEX -> " context=" + m.context();
-          case READ_INDEX_RESPONSE -> " context=" + m.context() + (m.reject() ? " lost" : " index=" + m.index());
+          case READ_INDEX -> " context=" + m.readId();
+          case READ_INDEX_RESPONSE -> " context=" + m.readId() + (m.isRejected() ? " lost" : " index=" + m.index());
           case REPAIR_REQUEST, REPAIR_RESPONSE -> " index=" + m.index();
-          case TRANSFER_LEADER -> " to=" + m.context();
+          case TRANSFER_LEADER -> " to=" + m.transferee();
         };
     return m.entries().isEmpty() ? text : text + " " + m.entries().stream().map(ScriptCluster::show).toList();
   }

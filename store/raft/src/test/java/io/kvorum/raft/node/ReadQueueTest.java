@@ -89,7 +89,7 @@ class ReadQueueTest {
   }
 
   private void respond(int request, long index, long term) {
-    long id = requests.get(request).context();
+    long id = requests.get(request).readId();
     core.step(
         new Message(
             Type.READ_INDEX_RESPONSE, 1, 2, 0, term, index, 0, false, 0, id, List.of(), null));

@@ -228,7 +228,7 @@ final class TestCluster implements AutoCloseable {
       Message announced =
           new Message(
               message.type(), message.from(), message.to(), message.term(), message.logTerm(), message.index(), message.commit(), false, 0,
-              message.context(), List.of(), durable.meta());
+              message.wireContext(), List.of(), durable.meta());
       target
           .receiveSnapshot(announced, files)
           .thenAccept(
