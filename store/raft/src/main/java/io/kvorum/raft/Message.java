@@ -9,8 +9,8 @@ import java.util.List;
  * @param from sender's member id
  * @param to receiver's member id
  * @param term sender's term (PRE_VOTE and a granting answer to it: the term that the candidate would campaign for); 0 in PROPOSE, READ_INDEX, its response, TRANSFER_LEADER and the REPAIR messages
- * @param logTerm APPEND: term of the entry before the first; votes: term of the candidate's last entry, in their answers term at {@code commit}; a rejected APPEND_RESPONSE:
- *     term of the hint; READ_INDEX: the sender's term, or 0 from a release that does not send it; HEARTBEAT: term at {@code commit}, or 0 if unknown;
+ * @param logTerm APPEND: term of the entry before the first; votes: term of the candidate's last entry, in their answers term at {@code commit}; APPEND_RESPONSE:
+ *     term at {@code index}, or 0 from a release before 0.7.0, and in a rejection term of the hint; READ_INDEX: the sender's term, or 0 from a release that does not send it; HEARTBEAT: term at {@code commit}, or 0 if unknown;
  *     READ_INDEX_RESPONSE: term at {@code index}, or 0 if unknown
  * @param index APPEND: index before the first entry; APPEND_RESPONSE: last index now matched, or the rejected index; votes: candidate's last index; READ_INDEX_RESPONSE: the read index
  * @param commit sender's commit index

@@ -345,7 +345,7 @@ public final class SnapshotReceiver implements AutoCloseable {
       }
       OptionalLong revision = incoming.findContradiction();
       if (revision.isPresent()) {
-        DivergedLogException reason = new DivergedLogException("the leader's snapshot has another record at revision " + revision.getAsLong());
+        DivergedLogException reason = new DivergedLogException(node.status().applied(), "the leader's snapshot has another record at revision " + revision.getAsLong());
         diverged.complete(reason);
         throw reason;
       }

@@ -175,7 +175,7 @@ final class Consensus {
             space.shortage::snapshotRefused,
             members::historyOfFiles,
             directory.guard());
-    var _ = received.diverged().thenAccept(failure::complete);
+    var _ = received.diverged().thenAccept(lostData::raftFailed);
   }
 
   RaftStatus status() {

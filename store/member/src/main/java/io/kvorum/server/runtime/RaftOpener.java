@@ -54,18 +54,21 @@ record RaftOpener(
     if (config.cluster().electionTickAdvance()) {
       driver = driver.withInitialTicks(electionTicks - 1);
     }
-    return RaftDriver.open(
-        protocol,
-        driver,
-        opened.log(),
-        recover(),
-        replica.machine(),
-        transport,
-        network,
-        new MajorityClock(TimeSource.SYSTEM, transport),
-        random::nextInt,
-        opened.failPoint(),
-        space.room);
+    RaftDriver node =
+        RaftDriver.open(
+            protocol,
+            driver,
+            opened.log(),
+            recover(),
+            replica.machine(),
+            transport,
+            network,
+            new MajorityClock(TimeSource.SYSTEM, transport),
+            random::nextInt,
+            opened.failPoint(),
+            space.room);
+    lostData.excludeIfDiverged(node);
+    return node;
   }
 
   /**

@@ -58,7 +58,7 @@ import java.util.concurrent.TimeoutException;
  * </ol>
  *
  * <p>A member that finds no quorum lets clients in all the same, {@value #PATIENCE_ELECTIONS} election timeouts after it has applied all that its log knows to be committed. One that has
- * never been published has no state of the cluster that it could show, and goes on waiting.
+ * never been published has no state of the cluster that it could show, and goes on waiting. So does one that has diverged.
  *
  * <p>Stop, in reverse: leadership is handed over, the ports are closed, consensus ends with everything applied, the files are closed.
  */
@@ -276,7 +276,7 @@ public final class Server implements AutoCloseable {
         "listen-client-urls", config.listen().clientUrls(), "listen-metrics-urls", config.listen().metricsUrls());
     member.afterReplay(0, () -> member.announcer.publish(config.name(), config.cluster().advertiseClientUrls())
         .thenCompose(published -> member.checks.verifyConversion()).thenCompose(verified -> requireAuth()).thenRun(this::ready));
-    member.afterReplay(PATIENCE_ELECTIONS * (long) config.limits().electionMillis(), this::letInWithoutQuorum);
+    member.consensus.lostData.admitted().thenRun(() -> member.afterReplay(PATIENCE_ELECTIONS * (long) config.limits().electionMillis(), this::letInWithoutQuorum));
     warmUp.start();
   }
 

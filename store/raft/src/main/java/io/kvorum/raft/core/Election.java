@@ -23,11 +23,11 @@ import java.util.Map;
  * <ol>
  *   <li>A member that heard its leader within the shortest election timeout does not answer, unless that leader asked for the election.
  *   <li>A member that is writing its term or vote neither campaigns nor answers pre-votes, because its election is still under way.
- *   <li>A log that is less up to date than ours is refused. So is one that ends in a term of which we may have lost entries.
+ *   <li>A log that is less up to date than ours is refused. So is one that ends in a term of which we may have lost entries, or lacks one of our committed entries.
  *   <li>One vote in a term; none once a leader of the term is known. Pre-votes are not recorded.
  *   <li>Each answer names the answering member's commit index and the term there. A candidate whose log has that entry takes the index
  *       over, so that a member that must apply a membership change before it can win learns that it is committed, even from those who are
- *       removed by it.
+ *       removed by it. A candidate whose log lacks that entry does not count the vote.
  *   <li>Two pre-candidates with equal logs would split the votes that follow, so the one with the lower id is refused. A pre-candidate that
  *       refuses another one asks it again: that one does not hear the leader any more. Safety does not rest on it.
  * </ol>
@@ -50,7 +50,14 @@ final class Election {
   }
 
   private boolean isUpToDate(Message request) {
-    return parts.log.isUpToDate(request.index(), request.logTerm()) && parts.rules.coversLostEntries(request.logTerm(), parts.log.lostTerm());
+    boolean lacksCommitted = request.index() < parts.log.commit() || parts.log.contradictsCommitted(request.index(), request.logTerm());
+    return parts.log.isUpToDate(request.index(), request.logTerm())
+        && parts.rules.coversLostEntries(request.logTerm(), parts.log.lostTerm())
+        && !(lacksCommitted && parts.rules.votesCompareCommits());
+  }
+
+  private boolean grants(Message response) {
+    return !response.isRejected() && !(parts.log.lacks(response.commit(), response.logTerm()) && parts.rules.votesCompareCommits());
   }
 
   void tick() {
@@ -174,7 +181,7 @@ final class Election {
       return;
     }
     // A repeated request may turn a refusal into a grant.
-    preVotes.merge(m.from(), !m.isRejected(), Boolean::logicalOr);
+    preVotes.merge(m.from(), grants(m), Boolean::logicalOr);
     switch (count(preVotes)) {
       case WON -> {
         if (mayCampaign()) {
@@ -193,7 +200,7 @@ final class Election {
   void onVoteResponse(Message m) {
     parts.log.learnCommit(m.commit(), m.logTerm());
     if (!votes.isEmpty()) {
-      votes.putIfAbsent(m.from(), !m.isRejected());
+      votes.putIfAbsent(m.from(), grants(m));
       decide();
     }
   }

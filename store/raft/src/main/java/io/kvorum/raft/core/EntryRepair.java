@@ -163,7 +163,9 @@ final class EntryRepair {
       log.fetched(own);
       resume();
       parts.replication.entriesFetched();
-    } else if (m.index() == asked && m.senderSnapshotIndex() >= asked && isPreferredSource(m.from())) {
+    } else if (m.index() == asked
+        && m.senderSnapshotIndex() >= asked
+        && isPreferredSource(m.from())) {
       snapshotSource = m.from();
       sourceRespondedAtTick = waitedTicks;
     }
@@ -199,6 +201,7 @@ final class EntryRepair {
     if (log.isInstalling()
         || log.missing() == 0
         || meta.index() < log.missing()
+        || log.contradictsCommitted(meta.index(), meta.term())
         || (keepsLog && meta.index() > log.persisted())) {
       return false;
     }

@@ -1,9 +1,10 @@
 package io.kvorum.raft.core;
 
-import io.kvorum.raft.DivergedLogException;
+import io.kvorum.raft.Entry;
 import io.kvorum.raft.LostEntriesException;
 import io.kvorum.raft.Message;
 import io.kvorum.raft.SnapshotMeta;
+import java.util.List;
 
 /**
  * The follower's side of the log (paper, 5.3 and 7). Each message from the leader of the term also ends a candidacy and restarts the
@@ -14,7 +15,8 @@ import io.kvorum.raft.SnapshotMeta;
  *       index follows the leader's, up to what is known to match.
  *   <li>APPEND without entries that only brings a new commit index is not answered, except for the first one after a heartbeat: if an earlier
  *       answer got lost, the leader asks again after a heartbeat.
- *   <li>APPEND below the commit index: answered by the commit index, for everything up to it matches. If it does not, the member stops.
+ *   <li>Each entry that a message names is compared with the committed ones, and a contradiction stops the member. An acknowledgement covers
+ *       only what was compared, and names its term. If that was cut from the log, it names the last cut entry, which the leader compares.
  *   <li>APPEND whose previous entry does not match: refused with the highest index at which the logs may match, given the term that the
  *       leader named, and the term there.
  *   <li>SNAPSHOT that is no news, or whose last entry the log already holds: the commit index moves, nothing is installed. Otherwise it
@@ -26,6 +28,8 @@ final class Follower {
   private long acknowledgeTo;
   /** The leader was told that this much matches, and has sent no heartbeat since. */
   private long answeredTo;
+  /** This much is known to match the log of the present leader. */
+  private long comparedTo;
 
   Follower(Parts parts) {
     this.parts = parts;
@@ -34,6 +38,7 @@ final class Follower {
   /** Term, role or leader changed. */
   void roleChanged() {
     answeredTo = 0;
+    comparedTo = 0;
   }
 
   private boolean obeys(Message m) {
@@ -50,20 +55,20 @@ final class Follower {
       return;
     }
     RaftLog log = parts.log;
+    int committed = Math.clamp(log.commit() - m.index(), 0, m.entries().size());
     if (m.index() < log.commit()) {
-      requireSameHistory(m);
-      promise(parts.outbox.matched(m.from(), parts.roles.term(), log.commit(), log.commit()));
-      return;
-    }
-    if (!log.matches(m.index(), m.logTerm())) {
+      requireSameHistory(m, committed);
+    } else if (!log.matches(m.index(), m.logTerm())) {
+      log.requireSameHistory(m.index(), m.logTerm());
       long hint = log.lastAtOrBelowTerm(Math.min(m.index(), log.lastIndex()), m.logTerm());
       long hintTerm = hint >= log.firstIndex() - 1 ? log.term(hint) : 0;
       parts.outbox.send(parts.outbox.rejected(m.from(), parts.roles.term(), m.index(), hint, hintTerm, log.commit()));
       return;
     }
-    long changed = log.merge(m.entries());
+    List<Entry> entries = m.entries().subList(committed, m.entries().size());
+    long changed = log.merge(entries);
     if (changed > 0) {
-      parts.memberships.merged(changed, m.entries());
+      parts.memberships.merged(changed, entries);
     }
     long matched = m.index() + m.entries().size();
     log.commitTo(Math.min(m.commit(), matched));
@@ -71,35 +76,35 @@ final class Follower {
       return;
     }
     answeredTo = matched;
-    promise(parts.outbox.matched(m.from(), parts.roles.term(), matched, log.commit()));
+    acknowledge(m.from(), matched, m.entries().isEmpty() ? m.logTerm() : m.entries().getLast().term());
   }
 
-  /**
-   * Every leader has all committed entries, unless a majority has lost some, for example to volume snapshots that were taken at different times. This member has
-   * then applied writes that the others will never have. By the log matching property, the last committed entry of the message decides.
-   */
-  private void requireSameHistory(Message m) {
+  /** Compares the previous entry of an APPEND, and so many of its entries. */
+  private void requireSameHistory(Message m, int count) {
     RaftLog log = parts.log;
-    int committed = (int) Math.min(m.entries().size(), log.commit() - m.index());
-    long index = m.index() + committed;
-    long term = committed == 0 ? m.logTerm() : m.entries().get(committed - 1).term();
-    if (index >= log.firstIndex() && !log.matches(index, term)) {
-      throw new DivergedLogException(
-          "it has committed entry " + index + " of term " + log.term(index) + ", but the leader's entry is of term " + term);
+    log.requireSameHistory(m.index(), m.logTerm());
+    m.entries().subList(0, count).forEach(entry -> log.requireSameHistory(entry.index(), entry.term()));
+    // Either the message is late, or a majority that was rolled back uses this term a second time.
+    if (m.commit() < log.commit() && comparedTo < log.commit() && log.term(log.commit()) == m.term()) {
+      parts.reads.checkLeader();
     }
   }
 
   void onHeartbeat(Message m) {
     answeredTo = 0;
+    RaftLog log = parts.log;
     if (obeys(m)) {
       // The leader never names more than it knows to match here.
-      boolean otherEntry = m.logTerm() != 0 && m.commit() > parts.log.commit() && !parts.log.matches(m.commit(), m.logTerm());
-      if (m.commit() > parts.log.lastIndex() || otherEntry) {
-        throw new LostEntriesException(m.commit());
+      if (m.commit() > comparedTo) {
+        log.requireSameHistory(m.commit(), m.logTerm());
+        if (log.lacks(m.commit(), m.logTerm())) {
+          throw new LostEntriesException(m.commit());
+        }
+        comparedTo = log.matches(m.commit(), m.logTerm()) ? m.commit() : comparedTo;
       }
-      parts.log.commitTo(m.commit());
+      log.commitTo(Math.min(m.commit(), comparedTo));
     }
-    parts.outbox.send(parts.outbox.heartbeatResponse(m.from(), parts.roles.term(), parts.log.commit(), m.readId(), parts.health != Health.GOOD || parts.log.missing() != 0));
+    parts.outbox.send(parts.outbox.heartbeatResponse(m.from(), parts.roles.term(), log.commit(), m.readId(), parts.health != Health.GOOD || log.missing() != 0));
   }
 
   /** Returns whether the snapshot is to be installed. */
@@ -109,14 +114,15 @@ final class Follower {
     }
     RaftLog log = parts.log;
     SnapshotMeta meta = m.snapshot();
-    if (meta.index() > log.commit() && !log.matches(meta.index(), meta.term())) {
+    log.requireSameHistory(meta.index(), meta.term());
+    if (log.lacks(meta.index(), meta.term())) {
       log.install(meta);
       parts.memberships.installed(meta.membership());
       acknowledgeTo = m.from();
       return true;
     }
     log.commitTo(meta.index());
-    promise(parts.outbox.matched(m.from(), parts.roles.term(), log.commit(), log.commit()));
+    acknowledge(m.from(), meta.index(), meta.term());
     return false;
   }
 
@@ -126,11 +132,20 @@ final class Follower {
     acknowledgeTo = 0;
     // A snapshot for a repair is acknowledged to nobody.
     if (leader != 0 && parts.roles.leader() == leader && !parts.roles.isLeader()) {
-      promise(parts.outbox.matched(leader, parts.roles.term(), parts.log.lastIndex(), parts.log.commit()));
+      acknowledge(leader, parts.log.lastIndex(), parts.log.lastTerm());
     }
   }
 
-  private void promise(Message m) {
+  /** Acknowledges an entry of the leader that this log does not contradict. */
+  private void acknowledge(long leader, long index, long term) {
+    RaftLog log = parts.log;
+    boolean compared = log.compare(index, term) == RaftLog.Comparison.SAME;
+    comparedTo = Math.max(comparedTo, compared ? index : 0);
+    long claimed = compared ? index : log.firstIndex() - 1;
+    Message m =
+        parts.rules.comparesAcknowledgements()
+            ? parts.outbox.matched(leader, parts.roles.term(), claimed, compared ? term : log.term(claimed), log.commit())
+            : parts.outbox.matched(leader, parts.roles.term(), Math.max(index, log.commit()), 0, log.commit());
     parts.outbox.sendOrPromise(m, parts.rules.promisesWaitForDisk());
   }
 }

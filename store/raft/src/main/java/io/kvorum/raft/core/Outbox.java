@@ -78,8 +78,8 @@ final class Outbox {
     return new Message(Message.Type.APPEND, self, to, term, previousTerm, previousIndex, commit, false, 0, 0, entries, null);
   }
 
-  Message matched(long to, long term, long index, long commit) {
-    return new Message(Message.Type.APPEND_RESPONSE, self, to, term, 0, index, commit, false, 0, 0, List.of(), null);
+  Message matched(long to, long term, long index, long indexTerm, long commit) {
+    return new Message(Message.Type.APPEND_RESPONSE, self, to, term, indexTerm, index, commit, false, 0, 0, List.of(), null);
   }
 
   Message rejected(long to, long term, long index, long hintIndex, long hintTerm, long commit) {

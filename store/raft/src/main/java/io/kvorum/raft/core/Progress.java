@@ -26,7 +26,7 @@ final class Progress {
   static final int SILENT_CHECKS_MAX = 60;
 
   /** A probe up to this size is simply sent again, which saves a round trip if it was lost. */
-  private static final int SMALL_PROBE_BYTES = 512;
+  static final int SMALL_PROBE_BYTES = 512;
 
   final long id;
   private final Window window;
@@ -172,6 +172,14 @@ final class Progress {
     unreadable = next;
     readPauseTicks = EntryRepair.RETRY_TICKS;
     return failedReads;
+  }
+
+  /** The next heartbeat response brings a probe that names this entry. */
+  void probeAfter(long index) {
+    if (state != State.SNAPSHOT) {
+      toProbe(Math.max(index, match) + 1);
+      probeSent = true;
+    }
   }
 
   void unreachable() {

@@ -1,5 +1,6 @@
 package io.kvorum.raft.core;
 
+import io.kvorum.raft.DivergedLogException;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.LogView;
@@ -41,6 +42,11 @@ public final class RaftCore {
   private SnapshotMeta install;
   private RaftStatus status;
 
+  /** Null while this member takes part. */
+  private Exclusion exclusion;
+
+  private Runnable readmitted;
+
   /**
    * @param hardState as stored; EMPTY for a new member
    * @param membership as of {@code applied}; EMPTY for a member that joins and learns it from the log. A single voter forces that
@@ -79,6 +85,13 @@ public final class RaftCore {
 
   /** One unit of logical time. */
   public void tick() {
+    if (exclusion != null) {
+      if (!exclusion.tick()) {
+        return;
+      }
+      exclusion = null;
+      readmitted.run();
+    }
     parts.roles.electionElapsed++;
     commitDue |= stored.commit() != parts.log.commit();
     parts.log.forgetFetched();
@@ -114,6 +127,10 @@ public final class RaftCore {
   /** Takes in a message from another member. Messages to somebody else are ignored. */
   public void step(Message m) {
     if (m.to() != parts.id || m.from() == parts.id) {
+      return;
+    }
+    if (exclusion != null) {
+      exclusion.step(m);
       return;
     }
     parts.repair.heard(m.from());
@@ -214,6 +231,16 @@ public final class RaftCore {
   /** Sets the guard, before the first tick. */
   public void guardProposals(ProposalGuard guard) {
     parts.proposing.guard = guard;
+  }
+
+  /**
+   * Keeps this member out of Raft while the cause of an earlier stop lasts; see {@link Exclusion}. It is called before the first tick.
+   *
+   * @param readmitted runs within a tick, when the cause is gone
+   */
+  public void exclude(DivergedLogException cause, Runnable readmitted) {
+    this.exclusion = new Exclusion(parts, cause);
+    this.readmitted = readmitted;
   }
 
   /** Whether a leader's driver must keep this request back for now; see {@link ProposalGuard#delays}. */

@@ -1,5 +1,6 @@
 package io.kvorum.raft.core;
 
+import io.kvorum.raft.DivergedLogException;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.LogView;
 import io.kvorum.raft.SnapshotMeta;
@@ -35,6 +36,16 @@ final class RaftLog {
       this.term = term;
       this.upTo = index;
     }
+  }
+
+  /** How an entry of another log relates to this log. */
+  enum Comparison {
+    SAME,
+    DIFFERENT,
+    /** This log ends before the entry. */
+    ABSENT,
+    /** The entry was cut from this log, or its term is not given. */
+    UNKNOWN
   }
 
   private final LogView stored;
@@ -163,7 +174,46 @@ final class RaftLog {
 
   /** The term of an entry up to {@code lastIndex}, or 0 if it was cut. */
   long termIfKnown(long index) {
-    return index < firstIndex() ? 0 : term(index);
+    return index < firstIndex() - 1 ? 0 : term(index);
+  }
+
+  /** Terms never fall along a log, and one leader wrote all entries of a term. The last entry that was cut therefore decides for some earlier ones too. */
+  Comparison compare(long index, long term) {
+    if (index > lastIndex()) {
+      return Comparison.ABSENT;
+    }
+    long known = Math.max(index, firstIndex() - 1);
+    long own = term(known);
+    if (index == 0 || own == term) {
+      return Comparison.SAME;
+    }
+    return term == 0 || (index < known && term < own) ? Comparison.UNKNOWN : Comparison.DIFFERENT;
+  }
+
+  /** Whether a log with this entry cannot have all entries that are committed here. A term of 0 is unknown. */
+  boolean contradictsCommitted(long index, long term) {
+    return index <= commit ? compare(index, term) == Comparison.DIFFERENT : term != 0 && term < term(commit);
+  }
+
+  /** Whether this log certainly lacks the entry. */
+  boolean lacks(long index, long term) {
+    Comparison comparison = compare(index, term);
+    return comparison == Comparison.ABSENT || comparison == Comparison.DIFFERENT;
+  }
+
+  /**
+   * Stops this member if an entry of the leader contradicts a committed one. Every leader has all committed entries, unless a majority has lost some, for example
+   * to volume snapshots that were taken at different times. This member has then applied writes that the others will never have.
+   */
+  void requireSameHistory(long index, long term) {
+    if (contradictsCommitted(index, term)) {
+      long own = Math.clamp(index, firstIndex() - 1, commit);
+      throw diverged("it has committed entry " + own + " of term " + term(own) + ", but the leader has entry " + index + " of term " + term);
+    }
+  }
+
+  DivergedLogException diverged(String evidence) {
+    return new DivergedLogException(Math.min(commit, persisted), evidence);
   }
 
   /** Another member knows that this entry is committed. That holds in any term, and says nothing if this log lacks the entry. */

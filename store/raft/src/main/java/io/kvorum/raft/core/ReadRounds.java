@@ -16,6 +16,7 @@ import java.util.Map;
  *   <li>Without a leader reads wait until there is one. More than 65,536 are refused (index -1).
  *   <li>A follower asks the leader for an index, once for all reads that came together. When leader or term change before the answer the
  *       reads are lost (index -1). A request or answer that gets lost on the way is not missed here: the driver asks again.
+ *       An answer that contradicts the follower's committed entries, or lies below them, stops the follower.
  *   <li>A leader that has not committed an entry of its term keeps reads until it has: its commit index may be old before.
  *   <li>It then notes its commit index and sends a round of heartbeats with the round's number; all reads that wait share it. A majority's
  *       answers show that no later leader had committed anything when the round began; they confirm earlier rounds too. At most 64 rounds
@@ -35,10 +36,13 @@ final class ReadRounds {
 
   private record Round(long number, long index, List<Asked> reads) {}
 
+  /** A request to the leader, and this member's commit index when it was sent. */
+  private record Forwarded(long commit, List<Asked> reads) {}
+
   private final Parts parts;
   private List<Asked> waiting = new ArrayList<>();
   private final ArrayDeque<Round> rounds = new ArrayDeque<>();
-  private final Map<Long, List<Asked>> forwarded = new LinkedHashMap<>();
+  private final Map<Long, Forwarded> forwarded = new LinkedHashMap<>();
   private List<ReadState> states = List.of();
   private int held;
   private long roundNumber;
@@ -92,12 +96,25 @@ final class ReadRounds {
   }
 
   void onReadIndexResponse(Message m) {
-    List<Asked> reads = forwarded.remove(m.readId());
-    if (reads != null) {
+    Forwarded request = forwarded.remove(m.readId());
+    if (request == null) {
+      return;
+    }
+    if (!m.isRejected()) {
+      // A read index is always of the leader's own term.
+      parts.log.requireSameHistory(m.index(), m.logTerm() != 0 ? m.logTerm() : parts.roles.term());
+      if (m.index() < request.commit()) {
+        throw parts.log.diverged("it has committed entry " + request.commit() + ", but the leader has committed only entry " + m.index());
+      }
       // The APPEND with this commit index may be waiting behind large entries.
       parts.log.learnCommit(m.index(), m.logTerm());
-      finish(reads, m.isRejected() ? -1 : m.index());
     }
+    finish(request.reads(), m.isRejected() ? -1 : m.index());
+  }
+
+  /** Asks the leader for a read index, only to see that it has committed as much as this member. */
+  void checkLeader() {
+    forward(List.of());
   }
 
   /** Number of the newest round that is under way, 0 for none: heartbeats repeat it in case that messages were lost. */
@@ -113,7 +130,7 @@ final class ReadRounds {
     if (parts.roles.isLeader()) {
       lead();
     } else if (parts.roles.role() == Role.FOLLOWER && parts.roles.leader() != 0) {
-      forward();
+      forward(takeWaiting());
     }
   }
 
@@ -130,12 +147,12 @@ final class ReadRounds {
     }
   }
 
-  private void forward() {
+  private void forward(List<Asked> reads) {
     if (forwarded.size() >= FORWARDED_MAX) {
       Long oldest = forwarded.keySet().iterator().next();
-      finish(forwarded.remove(oldest), -1);
+      finish(forwarded.remove(oldest).reads(), -1);
     }
-    forwarded.put(++wireContext, takeWaiting());
+    forwarded.put(++wireContext, new Forwarded(parts.log.commit(), reads));
     parts.outbox.send(parts.outbox.readRequest(parts.roles.leader(), parts.roles.term(), wireContext));
   }
 
@@ -163,8 +180,8 @@ final class ReadRounds {
       finish(round.reads(), -1);
     }
     rounds.clear();
-    for (List<Asked> reads : forwarded.values()) {
-      finish(reads, -1);
+    for (Forwarded request : forwarded.values()) {
+      finish(request.reads(), -1);
     }
     forwarded.clear();
     List<Asked> own = new ArrayList<>();

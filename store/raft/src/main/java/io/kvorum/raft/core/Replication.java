@@ -20,6 +20,7 @@ import java.util.function.Predicate;
  *       leader's own disk works meanwhile.
  *   <li>A follower in PROBE gets one message and must answer; one that answers yes gets REPLICATE, one that refuses says up to where its
  *       log may match.
+ *   <li>An acknowledgement counts only if this log has the entry that it names.
  *   <li>A follower whose next entry was cut gets the newest snapshot.
  *   <li>Committed is what a majority of voters has made durable, provided that the entry is of this term; the leader counts its own durable
  *       entries only.
@@ -232,7 +233,7 @@ final class Replication {
 
   void onAppendResponse(Message m) {
     Progress p = heard(m.from());
-    if (p == null || m.index() > parts.log.lastIndex()) {
+    if (p == null || (m.isRejected() && m.index() > parts.log.lastIndex())) {
       return;
     }
     if (m.isRejected()) {
@@ -240,6 +241,14 @@ final class Replication {
       if (p.rejected(m.index(), hint)) {
         due = true;
       }
+      return;
+    }
+    if (parts.log.lacks(m.index(), m.logTerm())) {
+      // The follower has another history, which it will see from this entry.
+      p.probeAfter(Math.min(m.index(), parts.log.lastIndex()));
+      return;
+    }
+    if (isAhead(m) || (m.logTerm() != 0 && parts.log.compare(m.index(), m.logTerm()) == RaftLog.Comparison.UNKNOWN)) {
       return;
     }
     Progress.State before = p.state();
@@ -252,6 +261,11 @@ final class Replication {
         parts.transfer.advance();
       }
     }
+  }
+
+  /** Whether the sender has committed more entries than this leader has, so that it must not count for a quorum. */
+  private boolean isAhead(Message response) {
+    return response.commit() > parts.log.lastIndex();
   }
 
   void onHeartbeatResponse(Message m) {
@@ -269,7 +283,7 @@ final class Replication {
     if (p.poke || p.state() == Progress.State.PROBE) {
       due = true;
     }
-    if (m.readId() > p.confirmedRound) {
+    if (m.readId() > p.confirmedRound && !isAhead(m)) {
       p.confirmedRound = m.readId();
       parts.reads.confirmed();
     }

@@ -20,8 +20,18 @@ class Rules {
     return upToDate && (vote == candidate || (vote == 0 && leader == 0));
   }
 
+  /** Whether a vote is void if the candidate lacks an entry that the voter has committed. */
+  boolean votesCompareCommits() {
+    return true;
+  }
+
   /** Whether promises (a vote, a matched index) wait until what they promise is durable. */
   boolean promisesWaitForDisk() {
+    return true;
+  }
+
+  /** Whether an acknowledgement covers only what was compared with the leader's log, instead of all that its sender has committed. */
+  boolean comparesAcknowledgements() {
     return true;
   }
 

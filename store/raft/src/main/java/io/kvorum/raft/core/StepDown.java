@@ -5,8 +5,8 @@ package io.kvorum.raft.core;
  * space counts as stalled.
  *
  * <ol>
- *   <li>Followers call themselves slow in their heartbeat responses while their own {@link Health} is
- *       not good. Releases that do not know the flag neither set nor read it.
+ *   <li>Followers call themselves slow in their heartbeat responses while their own {@link Health}
+ *       is not good. Releases that do not know the flag neither set nor read it.
  *   <li>A stalled leader looks for a healthy voter. If its WAL has stalled it cannot vote, so the
  *       healthy voters must be a quorum by themselves. Otherwise it stays the leader: an election
  *       would fail or choose a member that is just as slow, and it can still renew leases. If it

@@ -1,5 +1,6 @@
 package io.kvorum.raft.node;
 
+import io.kvorum.raft.DivergedLogException;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.FailPoint;
 import io.kvorum.raft.HardState;
@@ -159,6 +160,11 @@ public final class RaftDriver implements RaftNode {
       log.sync();
     }
     return new RaftDriver(config, options, log, start, machine, transport, network, time, jitter, failPoint, room);
+  }
+
+  /** See {@link RaftCore#exclude}. It is called before {@link #replay}, and {@code readmitted} must not block. */
+  public void exclude(DivergedLogException cause, Runnable readmitted) {
+    loop.core().exclude(cause, readmitted);
   }
 
   @Override

@@ -6,7 +6,9 @@ import io.kvorum.client.LimitedInput;
 import io.kvorum.files.CheckedFiles;
 import io.kvorum.files.WriteGuard;
 import io.kvorum.protocol.internal.RaftMessages;
+import io.kvorum.raft.DivergedLogException;
 import io.kvorum.raft.LostEntriesException;
+import io.kvorum.raft.node.RaftDriver;
 import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.cluster.Bootstrap;
 import io.kvorum.server.cluster.MemberIds;
@@ -17,6 +19,7 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
@@ -37,6 +40,8 @@ import java.util.function.Consumer;
  *       lost-data} and stops. Later starts are refused, because the member that knew may be down.
  *   <li>An emptied majority that reaches no other member founds a second cluster with the same ids.
  *       Its history id differs, so the members of the two drop each other's messages.
+ *   <li>After a {@link DivergedLogException}, the member writes the file {@code diverged} and
+ *       stops. Later starts stay out of Raft, until a quorum has the member's committed entries.
  * </ol>
  */
 public final class LostDataGuard implements MessageGuard {
@@ -54,6 +59,7 @@ public final class LostDataGuard implements MessageGuard {
   private final WriteGuard guard;
   private final Members members;
   private final Consumer<Throwable> stop;
+  private final CompletableFuture<Void> admitted = new CompletableFuture<>();
   private volatile boolean unannounced;
   private volatile boolean lost;
   private long quietUntilNanos = System.nanoTime();
@@ -103,6 +109,39 @@ public final class LostDataGuard implements MessageGuard {
   /** This member is durably the only one, so what it promised the others no longer counts. */
   public void forced() throws IOException {
     delete(LOST_DATA);
+    delete(DivergenceFile.NAME);
+  }
+
+  /** Keeps a node that has not started out of Raft, if this member has diverged earlier. */
+  public void excludeIfDiverged(RaftDriver node) throws IOException {
+    Optional<DivergedLogException> earlier = DivergenceFile.read(directory);
+    if (earlier.isEmpty()) {
+      admitted.complete(null);
+      return;
+    }
+    LOG.warn(
+        "this member has writes that a leader lacked, so it serves nothing until a quorum has them",
+        "error",
+        earlier.get().getMessage());
+    node.exclude(earlier.get(), () -> Thread.startVirtualThread(this::readmit));
+  }
+
+  private synchronized void readmit() {
+    if (lost) {
+      return;
+    }
+    try {
+      delete(DivergenceFile.NAME);
+      LOG.info("a quorum has this member's writes again, so it rejoins the cluster");
+      admitted.complete(null);
+    } catch (IOException e) {
+      stop.accept(e);
+    }
+  }
+
+  /** Completes when no earlier divergence keeps this member from serving. */
+  public CompletableFuture<Void> admitted() {
+    return admitted;
   }
 
   /** Completes when this member may announce itself. It waits for as long as the timer runs. */
@@ -163,13 +202,24 @@ public final class LostDataGuard implements MessageGuard {
     return members.historyOfFiles().foundingId();
   }
 
-  /** Stops this member because Raft has stopped. */
+  /** Stops this member because Raft has stopped, or a snapshot contradicts its writes. */
   public void raftFailed(Throwable cause) {
-    if (cause instanceof LostEntriesException) {
-      stopForGood(cause.getMessage());
-    } else {
-      stop.accept(cause);
+    switch (cause) {
+      case LostEntriesException _ -> stopForGood(cause.getMessage());
+      case DivergedLogException diverged -> stopDiverged(diverged);
+      default -> stop.accept(cause);
     }
+  }
+
+  private synchronized void stopDiverged(DivergedLogException cause) {
+    lost = true;
+    try {
+      guard.check();
+      DivergenceFile.write(directory, cause);
+    } catch (IOException e) {
+      LOG.error("cannot record the divergence; do not start this member again", e);
+    }
+    stop.accept(cause);
   }
 
   private void stopForGood(String reason) {

@@ -1,0 +1,226 @@
+package io.kvorum.raft.core;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.kvorum.raft.DivergedLogException;
+import io.kvorum.raft.Entry;
+import io.kvorum.raft.EntryType;
+import io.kvorum.raft.HardState;
+import io.kvorum.raft.Membership;
+import io.kvorum.raft.Message;
+import io.kvorum.raft.Message.Type;
+import io.kvorum.raft.SnapshotMeta;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+/** The member has committed the entries 1 to 4 of term 1, and 5 to 10 of term 2. */
+class DivergedMemberTest {
+  private static final long SELF = 1;
+  private static final long LEADER = 2;
+  private static final long OTHER = 3;
+  private static final Membership VOTERS =
+      new Membership(new TreeSet<>(List.of(SELF, LEADER, OTHER)), new TreeSet<>());
+  private static final DivergedLogException EARLIER = new DivergedLogException(10, "the evidence");
+
+  private final List<Message> sent = new ArrayList<>();
+  private final AtomicBoolean readmitted = new AtomicBoolean();
+  private final TestMember member =
+      new TestMember(RaftConfig.defaults(SELF), VOTERS, _ -> 0, Rules.RAFT, sent::add);
+
+  DivergedMemberTest() {
+    member.durable.append(
+        LongStream.rangeClosed(1, 10).mapToObj(i -> entry(i, i < 5 ? 1 : 2, "alice")).toList());
+    member.hardState = new HardState(2, 0, 10);
+    member.start();
+    run();
+  }
+
+  @Test
+  void anEmptyProbeIsAcknowledgedOnlyUpToItsOwnEntry() {
+    assertThat(receive(message(Type.APPEND, 3, 6, 2, 6)))
+        .extracting(Message::index, Message::logTerm)
+        .containsExactly(tuple(6L, 2L));
+  }
+
+  @Test
+  void entriesThatFollowTheCommittedOnesAreTaken() {
+    Message append = message(Type.APPEND, 3, 9, 2, 11, entry(10, 2, "alice"), entry(11, 3, ""));
+    assertThat(receive(append)).extracting(Message::index).containsExactly(11L);
+    assertThat(member.applied).isEqualTo(11);
+  }
+
+  @Test
+  void everyMessageThatContradictsACommittedEntryStopsTheMember() {
+    for (long cut : new long[] {0, 8}) {
+      member.checkpoint((int) (10 - cut));
+      for (Message contradiction :
+          List.of(
+              message(Type.APPEND, 3, 6, 2, 6, entry(7, 3, "bob")),
+              message(Type.APPEND, 3, 7, 3, 7),
+              message(Type.APPEND, 3, 10, 3, 10),
+              message(Type.APPEND, 3, 20, 1, 20),
+              message(Type.HEARTBEAT, 3, 0, 3, 7),
+              snapshot(7, 3),
+              snapshot(20, 1))) {
+        member.start();
+        assertThatThrownBy(() -> receive(contradiction), "%s", contradiction)
+            .isInstanceOfSatisfying(
+                DivergedLogException.class, e -> assertThat(e.committedIndex()).isEqualTo(10));
+        assertThat(sent).isEmpty();
+      }
+    }
+  }
+
+  @Test
+  void aProbeBeforeTheCutIsLeftToTheLeaderToCompare() {
+    member.checkpoint(2);
+    assertThat(receive(message(Type.APPEND, 3, 3, 1, 3)))
+        .extracting(Message::index, Message::logTerm)
+        .containsExactly(tuple(8L, 2L));
+  }
+
+  @Test
+  void aLeaderCountsNoAcknowledgementOfAnotherEntry() {
+    lead();
+    receive(message(Type.APPEND_RESPONSE, 3, 11, 2, 11));
+    assertThat(member.core.status().commit()).isEqualTo(10);
+    receive(message(Type.APPEND_RESPONSE, 3, 11, 3, 12));
+    assertThat(member.core.status().commit()).isEqualTo(10);
+    // Releases before 0.7.0 name no term.
+    receive(message(Type.APPEND_RESPONSE, 3, 11, 0, 10));
+    assertThat(member.core.status().commit()).isEqualTo(11);
+  }
+
+  @Test
+  void aHeartbeatWithoutATermCommitsOnlyWhatWasCompared() {
+    member.durable.append(List.of(entry(11, 2, "alice")));
+    member.start();
+    receive(message(Type.HEARTBEAT, 3, 0, 0, 11));
+    assertThat(member.core.status().commit()).isEqualTo(10);
+    receive(message(Type.APPEND, 3, 11, 2, 10));
+    receive(message(Type.HEARTBEAT, 3, 0, 0, 11));
+    assertThat(member.core.status().commit()).isEqualTo(11);
+  }
+
+  @Test
+  void aReadIndexOfAnotherHistoryStopsTheMember() {
+    for (long namedTerm : new long[] {3, 0}) {
+      member.start();
+      receive(message(Type.HEARTBEAT, 3, 0, 0, 0));
+      sent.clear();
+      member.core.readIndex(7);
+      run();
+      Message response = readResponse(sent.getFirst(), 10, namedTerm);
+      assertThatThrownBy(() -> receive(response)).isInstanceOf(DivergedLogException.class);
+    }
+  }
+
+  @Test
+  void aLeaderThatUsesATermAgainIsFoundByItsCommitIndex() {
+    Message request = receive(message(Type.APPEND, 2, 6, 2, 6)).getFirst();
+    assertThatThrownBy(() -> receive(readResponse(request, 7, 2)))
+        .hasMessageContaining("committed entry 10, but the leader has committed only entry 7");
+  }
+
+  @Test
+  void aCandidateWithoutTheCommittedEntriesGetsNoVote() {
+    assertThat(receive(message(Type.VOTE, 4, 8, 3, 0)).getFirst().isRejected()).isTrue();
+    assertThat(receive(message(Type.VOTE, 4, 11, 3, 0)).getFirst().isRejected()).isFalse();
+  }
+
+  @Test
+  void anExcludedMemberOnlyAsksForItsEntryHoweverLongNobodyResponds() {
+    exclude();
+    for (Type type : List.of(Type.APPEND, Type.HEARTBEAT, Type.PRE_VOTE, Type.VOTE)) {
+      assertThat(receive(message(type, 9, 10, 2, 10))).isEmpty();
+    }
+    assertThat(receive(snapshot(20, 3))).isEmpty();
+    tick(200);
+    assertThat(sent).extracting(Message::type).containsOnly(Type.REPAIR_REQUEST);
+    assertThat(member.hardState.term()).isEqualTo(2);
+    assertThat(readmitted).isFalse();
+  }
+
+  @Test
+  void anExcludedMemberStopsWithTheSameEvidenceIfAPeerWentOnWithoutItsEntry() {
+    for (Message objection :
+        List.of(
+            message(Type.REPAIR_RESPONSE, 0, 10, 3, 7),
+            message(Type.REPAIR_RESPONSE, 0, 10, 3, 500),
+            message(Type.REPAIR_RESPONSE, 0, 10, 2, 12, entry(10, 2, "bob")))) {
+      exclude();
+      receive(objection);
+      assertThatThrownBy(() -> tick(10)).isSameAs(EARLIER);
+      assertThat(readmitted).isFalse();
+    }
+  }
+
+  @Test
+  void anExcludedMemberWaitsForAPeerThatIsOnlyBehindAndRejoinsWithAQuorum() {
+    exclude();
+    receive(message(Type.REPAIR_RESPONSE, 0, 10, 2, 6));
+    tick(50);
+    assertThat(readmitted).isFalse();
+    receive(message(Type.REPAIR_RESPONSE, 0, 10, 2, 10, entry(10, 2, "alice")));
+    tick(1);
+    assertThat(readmitted).isTrue();
+    assertThat(receive(message(Type.APPEND, 3, 10, 2, 10))).hasSize(1);
+  }
+
+  private void exclude() {
+    member.start();
+    member.core.exclude(EARLIER, () -> readmitted.set(true));
+  }
+
+  private void lead() {
+    tick(10);
+    receive(message(Type.PRE_VOTE_RESPONSE, 3, 0, 2, 10));
+    receive(message(Type.VOTE_RESPONSE, 3, 0, 2, 10));
+    assertThat(member.core.status().isLeader()).isTrue();
+  }
+
+  private void tick(int ticks) {
+    for (int i = 0; i < ticks; i++) {
+      member.core.tick();
+      run();
+    }
+  }
+
+  private List<Message> receive(Message message) {
+    sent.clear();
+    member.core.step(message);
+    run();
+    return sent;
+  }
+
+  private void run() {
+    while (member.pump() || member.sync() || member.apply(Integer.MAX_VALUE)) {}
+  }
+
+  private static Entry entry(long index, long term, String data) {
+    return new Entry(term, index, EntryType.NORMAL, 0, data.getBytes(UTF_8));
+  }
+
+  private static Message message(
+      Type type, long term, long index, long logTerm, long commit, Entry... entries) {
+    return new Message(
+        type, LEADER, SELF, term, logTerm, index, commit, false, 0, 0, List.of(entries), null);
+  }
+
+  private static Message snapshot(long index, long term) {
+    SnapshotMeta meta = new SnapshotMeta(index, term, VOTERS);
+    return new Message(
+        Type.SNAPSHOT, LEADER, SELF, 3, term, index, index, false, 0, 0, List.of(), meta);
+  }
+
+  private static Message readResponse(Message request, long index, long term) {
+    return new Outbox(LEADER).readAnswer(SELF, request.readId(), index, term);
+  }
+}
