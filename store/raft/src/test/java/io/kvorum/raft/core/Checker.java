@@ -6,8 +6,10 @@ import io.kvorum.raft.Message;
 import io.kvorum.raft.SnapshotMeta;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * What must hold in every run, checked by increments after every event:
@@ -22,6 +24,8 @@ import java.util.Map;
  *   <li>A linearizable read is never given an index below what was known to be committed when it was asked.
  *   <li>A leader takes in a membership change only after it committed an entry of its term and applied the change before.
  * </ol>
+ *
+ * A rollback forks the history, and only the rules of {@link Evidence} hold until it is undone.
  */
 final class Checker {
   /** Something that must hold did not. */
@@ -45,6 +49,41 @@ final class Checker {
   private long installs;
   private long changes;
   private long changedAt;
+  private boolean forked;
+  private final Set<Long> termsOfFork = new HashSet<>();
+  final Evidence evidence;
+
+  Checker(List<SimMember> members) {
+    this.evidence = new Evidence(members);
+  }
+
+  void fork() {
+    forked = true;
+  }
+
+  boolean isForked() {
+    return forked;
+  }
+
+  /** Whether the member has neither stored nor committed anything that only the fork has. */
+  boolean precedesFork(SimMember member) {
+    MemoryLog log = member.isUp() ? member.view : member.durable;
+    boolean commitsMore = member.seenCommit > maxCommitted || committedTerm[(int) member.seenCommit] != member.seenCommitTerm;
+    return !commitsMore && !termsOfFork.contains(log.term(log.lastIndex())) && !termsOfFork.contains(member.durable.term(member.durable.lastIndex()));
+  }
+
+  /** No disk has anything of the fork any more. */
+  void undoFork() {
+    forked = false;
+    votes.clear();
+    leaders.keySet().removeAll(termsOfFork);
+    evidence.forget(termsOfFork);
+    for (long[] known : entries) {
+      for (int i = 0; known != null && i < known.length; i += 3) {
+        known[i] = termsOfFork.contains(known[i]) ? 0 : known[i];
+      }
+    }
+  }
 
   long maxCommitted() {
     return maxCommitted;
@@ -67,7 +106,8 @@ final class Checker {
   }
 
   void sends(Message m) {
-    if (m.type() == Message.Type.VOTE_RESPONSE && !m.isRejected()) {
+    evidence.sends(m);
+    if (m.type() == Message.Type.VOTE_RESPONSE && !m.isRejected() && !forked) {
       long first = votes.computeIfAbsent(new Ballot(m.from(), m.term()), _ -> m.to());
       require(first == m.to(), "election safety: double vote of member " + m.from() + " in term " + m.term() + ", for " + first + " and " + m.to());
     }
@@ -80,6 +120,10 @@ final class Checker {
     long from = appended.getFirst().index();
     boolean leads = parts.roles.isLeader();
     require(!leads || from == log.lastIndex() + 1, "leader append-only: member " + member.id + " overwrites " + from + ".." + log.lastIndex());
+    if (forked && leads && member.seenLeadingTerm != parts.roles.term() && leaders.containsKey(parts.roles.term())) {
+      throw new SimRollback.TermReusedException();
+    }
+    evidence.appends(member, from);
     long previous = log.term(from - 1);
     // A sole voter shows nobody what it has not made durable; a crash may undo it, term and all.
     boolean solitary = leads && member.hardState.term() < parts.roles.term();
@@ -116,7 +160,8 @@ final class Checker {
 
   private void registers(Entry entry, long previousTerm) {
     int index = (int) entry.index();
-    long content = Arrays.hashCode(entry.data()) * 31L + entry.type().ordinal();
+    evidence.registers(entry, previousTerm);
+    long content = Arrays.hashCode(Arrays.copyOf(entry.data(), Math.min(entry.data().length, 64))) * 31L + entry.type().ordinal();
     if (index >= entries.length) {
       entries = Arrays.copyOf(entries, entries.length * 2);
     }
@@ -141,7 +186,15 @@ final class Checker {
       member.seenLeadingTerm = term;
       Long other = leaders.putIfAbsent(term, member.id);
       require(other == null || other == member.id, "election safety: " + other + " and " + member.id + " lead term " + term);
-      completeness(member, term);
+      if (forked) {
+        termsOfFork.add(term);
+      } else {
+        completeness(member, term);
+      }
+      evidence.elected(member, term);
+    }
+    if (parts.roles.isLeader()) {
+      evidence.leads(member, term);
     }
     long commit = parts.log.commit();
     while (member.seenCommit < commit) {
@@ -163,6 +216,10 @@ final class Checker {
 
   private void committed(SimMember member, long index, long term) {
     long entryTerm = member.view.term(index);
+    member.seenCommitTerm = entryTerm;
+    if (forked) {
+      return;
+    }
     if (index > maxCommitted) {
       require(index == maxCommitted + 1, "commit skips from " + maxCommitted + " to " + index);
       maxCommitted = index;
@@ -178,6 +235,9 @@ final class Checker {
   }
 
   void applies(SimMember member, Entry entry) {
+    if (forked) {
+      return;
+    }
     if (entry.type() == EntryType.MEMBERSHIP && entry.index() > changedAt) {
       changedAt = entry.index();
       changes++;
@@ -189,9 +249,11 @@ final class Checker {
   }
 
   void installs(SimMember member, SnapshotMeta meta) {
-    boolean holds = meta.index() <= maxCommitted && committedTerm[(int) meta.index()] == meta.term();
+    evidence.installs(member, meta);
+    boolean holds = forked || (meta.index() <= maxCommitted && committedTerm[(int) meta.index()] == meta.term());
     require(holds, "state machine safety: member " + member.id + " installs " + meta.index() + "/" + meta.term());
     member.seenCommit = meta.index();
+    member.seenCommitTerm = meta.term();
     installs++;
   }
 }

@@ -9,6 +9,7 @@ import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.LongFunction;
 import org.junit.jupiter.api.Test;
 
 /** Wrong rules, each of which the simulator or a script must notice: a check that never fails proves nothing. */
@@ -165,15 +166,47 @@ class PlantedBugTest {
     assertThat(violation(findsNoCopy, 200, true)).contains("liveness");
   }
 
+  @Test
+  void anAcknowledgementOfEntriesThatWereNotComparedIsCaught() {
+    Rules claimsItsCommitIndex =
+        new Rules() {
+          @Override
+          boolean comparesAcknowledgements() {
+            return false;
+          }
+        };
+    assertThat(violationAfterRollback(claimsItsCommitIndex)).contains("acknowledgement:");
+  }
+
+  @Test
+  void aVoteForACandidateThatLacksACommittedEntryIsCaught() {
+    Rules comparesOnlyTheEnds =
+        new Rules() {
+          @Override
+          boolean votesCompareCommits() {
+            return false;
+          }
+        };
+    assertThat(violationAfterRollback(comparesOnlyTheEnds)).contains("votes:");
+  }
+
+  private static String violationAfterRollback(Rules rules) {
+    return violation(SimulatorTest.ROLLBACK_SEEDS_MIN, seed -> new Simulation(seed, SimulatorTest.EVENTS_PER_ROLLBACK, rules).withRollback().withoutDivergenceFile());
+  }
+
   private static String violation(Rules rules, int seeds) {
     return violation(rules, seeds, false);
   }
 
   /** What the simulator reports within so many seeds. */
   private static String violation(Rules rules, int seeds, boolean damages) {
+    return violation(seeds, seed -> new Simulation(seed, EVENTS_PER_SEED, rules, damages));
+  }
+
+  private static String violation(int seeds, LongFunction<Simulation> simulations) {
     for (long seed = 1; seed <= seeds; seed++) {
       try {
-        new Simulation(seed, EVENTS_PER_SEED, rules, damages).run();
+        simulations.apply(seed).run();
       } catch (Checker.Violation | IllegalStateException e) {
         return e.getMessage();
       }

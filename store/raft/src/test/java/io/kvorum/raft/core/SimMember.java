@@ -1,5 +1,6 @@
 package io.kvorum.raft.core;
 
+import io.kvorum.raft.DivergedLogException;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.Membership;
 import io.kvorum.raft.Message;
@@ -13,12 +14,19 @@ import java.util.function.IntUnaryOperator;
 /** A member of the simulator: tells the checker what it does. */
 class SimMember extends TestMember {
   final Checker checker;
-  /** Reads that were asked: what was committed then. */
-  private final Map<Long, Long> reads = new HashMap<>();
+  /** Reads that were asked: what was committed then, anywhere and here. */
+  private final Map<Long, long[]> reads = new HashMap<>();
+  /** What the files {@code diverged} and {@code lost-data} say. */
+  DivergedLogException divergence;
+  boolean lostData;
+  /** The leaders up to this term may have counted acknowledgements from before this member's rollback. */
+  long rolledBackInTerm;
+  long seenCommitTerm;
   long seenLeadingTerm;
   long seenCommit;
   long incarnation;
   long pausedUntil;
+  long downUntil;
   long createdAt;
   boolean syncScheduled;
   boolean applyScheduled;
@@ -31,7 +39,7 @@ class SimMember extends TestMember {
   }
 
   void ask(long context) {
-    reads.put(context, checker.maxCommitted());
+    reads.put(context, new long[] {checker.maxCommitted(), core.parts.log.commit()});
     core.readIndex(context);
   }
 
@@ -45,7 +53,12 @@ class SimMember extends TestMember {
 
   @Override
   void crash(int tornEntries) {
+    Write torn = writes.peek();
+    boolean tears = torn != null && torn.install() == null && tornEntries > 0;
     super.crash(tornEntries);
+    if (tears) {
+      checker.stores(this, torn.append().subList(0, Math.min(tornEntries, torn.append().size())));
+    }
     reads.clear();
     incarnation++;
     syncScheduled = false;
@@ -62,8 +75,15 @@ class SimMember extends TestMember {
 
   void restart() {
     recover();
+    if (divergence != null) {
+      core.exclude(divergence, () -> {
+        checker.evidence.readmits(this);
+        divergence = null;
+      });
+    }
     seenLeadingTerm = 0;
     seenCommit = checkpoint.index();
+    seenCommitTerm = checkpoint.term();
     checker.observes(this);
   }
 
@@ -87,12 +107,14 @@ class SimMember extends TestMember {
 
   @Override
   void onRead(Ready.ReadState state) {
-    Long least = reads.remove(state.context());
-    Checker.require(least != null, "read " + state.context() + " was answered twice or never asked");
+    long[] committed = reads.remove(state.context());
+    Checker.require(committed != null, "read " + state.context() + " was answered twice or never asked");
     if (state.index() < 0) {
       return;
     }
     readsAnswered++;
+    checker.evidence.reads(this, state.index());
+    long least = committed[checker.isForked() ? 1 : 0];
     String what = "member " + id + " was given index " + state.index() + " though " + least + " was committed before it asked";
     Checker.require(state.index() >= least, "linearizable read: " + what);
   }

@@ -54,9 +54,14 @@ final class Simulation {
 
   private final SplittableRandom random;
   private final Rules rules;
-  final Checker checker = new Checker();
   private final PriorityQueue<Event> queue = new PriorityQueue<>();
   private final List<SimMember> members = new ArrayList<>();
+  final Checker checker = new Checker(members);
+  final SimRollback rollback;
+  private final SimSizes sizes;
+  private long rollbackAtEvent = -1;
+  private boolean churns = true;
+  private boolean supervises = true;
   private final SimNetwork network;
   private final SimChurn churn;
   private final boolean damages;
@@ -92,6 +97,8 @@ final class Simulation {
     this.readsFromDisk = seed % 3 == 2;
     this.damages = damages;
     this.damage = new SimDamage(this, random, members);
+    this.rollback = new SimRollback(this, random, members);
+    this.sizes = new SimSizes(seed, storage == Storage.MEMORY);
     this.maxEvents = maxEvents;
     this.rules = rules;
     this.weather = Weather.values()[random.nextInt(Weather.values().length)];
@@ -105,6 +112,27 @@ final class Simulation {
     }
     this.initial = new Membership(voters, new TreeSet<>());
     voters.forEach(this::create);
+  }
+
+  /** Adds one {@link SimRollback} to this run. Half of such runs keep their members, so that it can be undone. */
+  Simulation withRollback() {
+    rollbackAtEvent = random.nextLong(maxEvents / 10, maxEvents / 2);
+    churns = random.nextBoolean();
+    return this;
+  }
+
+  /** A planted bug: a member forgets at its next start that it has diverged. */
+  Simulation withoutDivergenceFile() {
+    rollback.remembers = false;
+    return this;
+  }
+
+  boolean isHealing() {
+    return healing;
+  }
+
+  boolean supervises() {
+    return supervises;
   }
 
   /** Damage to files cannot be undone, so such a run keeps at least three voters, and damages one at a time. */
@@ -124,11 +152,45 @@ final class Simulation {
   void run() {
     after(1_000, this::client);
     after(random.nextInt(200_000), this::fault);
-    while (events < maxEvents) {
-      next();
+    try {
+      while (events < maxEvents) {
+        next();
+        if (events == rollbackAtEvent) {
+          rollback.begin();
+        }
+      }
+    } catch (SimRollback.TermReusedException undetectable) {
+      rollback.events.add(SimRollback.Event.UNDETECTABLE_REUSED_TERM);
+      return;
+    }
+    if (checker.evidence.undetectableSnapshots > 0) {
+      rollback.events.add(SimRollback.Event.UNDETECTABLE_SNAPSHOT);
+    }
+    if (checker.evidence.undetectableVotes > 0) {
+      rollback.events.add(SimRollback.Event.UNDETECTABLE_VOTE);
+    }
+    if (checker.isForked() && !undoRollback()) {
+      return;
     }
     heal();
     walMembers.forEach(WalMember::requireNoForgottenVote);
+  }
+
+  /** Returns whether the cluster has one history again. */
+  private boolean undoRollback() {
+    if (churns || !rollback.canUndo()) {
+      return false;
+    }
+    healing = true;
+    supervises = false;
+    members.forEach(this::crash);
+    // The messages that are on their way find nobody.
+    for (long until = now + 1_000_000; now < until; ) {
+      next();
+    }
+    rollback.undo();
+    supervises = true;
+    return true;
   }
 
   private void next() {
@@ -138,7 +200,7 @@ final class Simulation {
     event.action().run();
   }
 
-  private void after(long delay, Runnable action) {
+  void after(long delay, Runnable action) {
     queue.add(new Event(now + delay, order++, action));
   }
 
@@ -152,7 +214,7 @@ final class Simulation {
 
   private SimMember create(long id) {
     int window = 1 + random.nextInt(8);
-    RaftConfig config = new RaftConfig(id, 10, 1, 64 + random.nextInt(300), 2_000, window, 4_000, 1_000);
+    RaftConfig config = new RaftConfig(id, 10, 1, sizes.maxMessageBytes(), 2_000, window, 4_000, 1_000);
     SimMember member;
     if (storage == Storage.MEMORY) {
       member = new SimMember(config, initial, random::nextInt, rules, this::send, checker);
@@ -175,7 +237,12 @@ final class Simulation {
       after(member.pausedUntil - now + random.nextInt(50), () -> at(member, incarnation, action));
       return;
     }
-    action.run();
+    try {
+      action.run();
+    } catch (IllegalStateException cause) {
+      rollback.stopped(member, cause);
+      return;
+    }
     settle(member);
   }
 
@@ -234,8 +301,7 @@ final class Simulation {
     after(TICK - 500 + random.nextInt(1_000), () -> tick(member, incarnation));
     if (member.isUp() && member.pausedUntil <= now) {
       member.rest();
-      member.core.tick();
-      settle(member);
+      at(member, incarnation, member.core::tick);
     }
   }
 
@@ -333,7 +399,7 @@ final class Simulation {
   private void propose(SimMember member, int count) {
     List<byte[]> requests = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      requests.add(ByteBuffer.allocate(8).putLong(++proposals).array());
+      requests.add(ByteBuffer.allocate(sizes.next(member.config)).putLong(++proposals).array());
     }
     member.core.propose(requests, 0);
   }
@@ -343,7 +409,7 @@ final class Simulation {
     if (healing) {
       return;
     }
-    if (random.nextDouble() < weather.changes && !damagesFiles()) {
+    if (random.nextDouble() < weather.changes && !damagesFiles() && churns && !checker.isForked()) {
       churn.change(target());
       return;
     }
@@ -400,6 +466,9 @@ final class Simulation {
   }
 
   void restart(SimMember member) {
+    if (member.lostData || (member.downUntil > now && !healing)) {
+      return;
+    }
     member.pausedUntil = 0;
     member.restart();
     long incarnation = member.incarnation;

@@ -57,7 +57,8 @@ final class SlowSimulation {
   final Set<Case> cases = EnumSet.noneOf(Case.class);
   private final Environment environment;
   private final SplittableRandom random;
-  private final Checker checker = new Checker();
+  private final List<SimMember> everyMember = new ArrayList<>();
+  private final Checker checker = new Checker(everyMember);
   private final PriorityQueue<Event> queue =
       new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::order));
   private final List<SimMember> members = new ArrayList<>();
@@ -90,6 +91,7 @@ final class SlowSimulation {
           environment == Environment.UNEQUAL_DISKS ? slowestSync >> random.nextInt(5) : slowestSync;
       disks.put(id, disk);
       members.add(member);
+      everyMember.add(member);
       after(random.nextInt(TICK), () -> tick(member));
     }
   }

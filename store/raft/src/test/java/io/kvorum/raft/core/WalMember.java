@@ -68,6 +68,7 @@ final class WalMember extends SimMember {
       Checker.require(entry != null, "durability: member " + id + " has invented entry " + index);
       durable.append(List.of(entry));
     }
+    checker.stores(this, durable.entries(base + 1, durable.lastIndex() + 1, Long.MAX_VALUE));
     view = durable.copy();
     startOn(log);
   }

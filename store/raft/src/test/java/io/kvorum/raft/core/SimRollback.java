@@ -1,0 +1,162 @@
+package io.kvorum.raft.core;
+
+import io.kvorum.raft.DivergedLogException;
+import io.kvorum.raft.HardState;
+import io.kvorum.raft.LostEntriesException;
+import io.kvorum.raft.SnapshotMeta;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+
+/**
+ * An administrator's mistake: any set of members goes back to snapshots of their disks, each from
+ * another moment. A supervisor starts every member again that stops. The mistake is undone at the
+ * end if it can be, and all writes from before it must then be there.
+ */
+final class SimRollback {
+  enum Event {
+    DIVERGED,
+    DIVERGED_AGAIN,
+    LOST_ENTRIES,
+    UNDONE,
+    READMITTED,
+    /** Two leaders have used one term, so no term reveals which of their entries differ. */
+    UNDETECTABLE_REUSED_TERM,
+    /** Only the records in the snapshot, which this model lacks, could reveal the rollback. */
+    UNDETECTABLE_SNAPSHOT,
+    /** The candidate has cut the entry at which its history differs from that of its voter. */
+    UNDETECTABLE_VOTE,
+    /** The peers have cut the entry that would prove that the mistake is undone. */
+    UNPROVABLE_UNDO
+  }
+
+  /** A leader was elected for a term that has had one. */
+  static final class TermReusedException extends RuntimeException {}
+
+  private record Disk(MemoryLog log, HardState hardState, SnapshotMeta checkpoint) {
+    static Disk of(SimMember member) {
+      return new Disk(member.durable.copy(), member.hardState, member.checkpoint);
+    }
+
+    void restore(SimMember member) {
+      member.durable = log;
+      member.hardState = hardState;
+      member.checkpoint = checkpoint;
+      member.divergence = null;
+      member.lostData = false;
+    }
+  }
+
+  private static final int SNAPSHOTS_WITHIN = 300_000;
+
+  final Set<Event> events = EnumSet.noneOf(Event.class);
+  private final Simulation simulation;
+  private final SplittableRandom random;
+  private final List<SimMember> members;
+  private final Map<SimMember, Disk> newest = new LinkedHashMap<>();
+  private boolean stoppedAll;
+  boolean remembers = true;
+
+  SimRollback(Simulation simulation, SplittableRandom random, List<SimMember> members) {
+    this.simulation = simulation;
+    this.random = random;
+    this.members = members;
+  }
+
+  /** Takes the snapshots, and restores them a little later. */
+  void begin() {
+    Map<SimMember, Disk> snapshots = new LinkedHashMap<>();
+    // The histories diverge most often if all members but one go back.
+    SimMember spared = random.nextBoolean() ? members.get(random.nextInt(members.size())) : null;
+    for (SimMember member : members) {
+      if (!member.retired && (spared == null ? random.nextBoolean() : member != spared)) {
+        simulation.after(
+            random.nextInt(SNAPSHOTS_WITHIN), () -> snapshots.put(member, Disk.of(member)));
+      }
+    }
+    simulation.after(SNAPSHOTS_WITHIN + random.nextInt(200_000), () -> restore(snapshots));
+  }
+
+  private void restore(Map<SimMember, Disk> snapshots) {
+    if (simulation.isHealing()) {
+      return;
+    }
+    stoppedAll = random.nextInt(4) > 0;
+    long term = members.stream().mapToLong(m -> m.seenLeadingTerm).max().orElseThrow();
+    simulation.checker.fork();
+    for (SimMember member : members) {
+      Disk snapshot = snapshots.get(member);
+      if (snapshot != null || stoppedAll) {
+        simulation.crash(member);
+        // The members that were left alone often come late, when the others have a leader.
+        supervise(member, snapshot == null ? 1_000_000 : 100_000);
+      }
+      if (snapshot != null) {
+        newest.put(member, Disk.of(member));
+        snapshot.restore(member);
+        member.rolledBackInTerm = stoppedAll ? 0 : term;
+      }
+    }
+  }
+
+  private void supervise(SimMember member, int within) {
+    int delay = random.nextInt(within);
+    member.downUntil = simulation.now() + delay;
+    simulation.after(
+        delay,
+        () -> {
+          if (!member.isUp() && !member.retired && simulation.supervises()) {
+            simulation.restart(member);
+          }
+        });
+  }
+
+  /** Does what a real member does when its core has thrown this. Any other exception is a bug. */
+  void stopped(SimMember member, RuntimeException cause) {
+    if (cause instanceof DivergedLogException diverged
+        && (simulation.checker.isForked() || cause == member.divergence)) {
+      events.add(member.divergence == null ? Event.DIVERGED : Event.DIVERGED_AGAIN);
+      simulation.crash(member);
+      member.divergence = remembers ? diverged : null;
+      supervise(member, 300_000);
+    } else if (cause instanceof LostEntriesException && newest.containsKey(member)) {
+      events.add(Event.LOST_ENTRIES);
+      simulation.crash(member);
+      member.lostData = true;
+    } else {
+      throw cause;
+    }
+  }
+
+  /** Whether the members that were not rolled back have taken nothing from the new history. */
+  boolean canUndo() {
+    return stoppedAll
+        && members.stream()
+            .allMatch(m -> newest.containsKey(m) || simulation.checker.precedesFork(m));
+  }
+
+  /** Puts the newest disks back. All members must be down. */
+  void undo() {
+    newest.forEach((member, disk) -> disk.restore(member));
+    newest.clear();
+    simulation.checker.undoFork();
+    events.add(Event.UNDONE);
+    for (SimMember member : members) {
+      if (member.divergence != null && !peersShowItsEntry(member)) {
+        events.add(Event.UNPROVABLE_UNDO);
+        member.divergence = null;
+      } else if (member.divergence != null) {
+        // The run converges only if this happens.
+        events.add(Event.READMITTED);
+      }
+    }
+  }
+
+  private boolean peersShowItsEntry(SimMember member) {
+    long known = Math.max(member.divergence.committedIndex(), member.checkpoint.index());
+    return members.stream().allMatch(m -> m == member || m.durable.firstIndex() <= known);
+  }
+}
