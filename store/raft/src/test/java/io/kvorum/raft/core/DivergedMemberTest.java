@@ -27,7 +27,7 @@ class DivergedMemberTest {
   private static final long OTHER = 3;
   private static final Membership VOTERS =
       new Membership(new TreeSet<>(List.of(SELF, LEADER, OTHER)), new TreeSet<>());
-  private static final DivergedLogException EARLIER = new DivergedLogException(10, "the evidence");
+  private final DivergedLogException earlier = new DivergedLogException(10, "the evidence");
 
   private final List<Message> sent = new ArrayList<>();
   private final AtomicBoolean readmitted = new AtomicBoolean();
@@ -157,7 +157,7 @@ class DivergedMemberTest {
             message(Type.REPAIR_RESPONSE, 0, 10, 2, 12, entry(10, 2, "bob")))) {
       exclude();
       receive(objection);
-      assertThatThrownBy(() -> tick(10)).isSameAs(EARLIER);
+      assertThatThrownBy(() -> tick(10)).isSameAs(earlier);
       assertThat(readmitted).isFalse();
     }
   }
@@ -176,7 +176,7 @@ class DivergedMemberTest {
 
   private void exclude() {
     member.start();
-    member.core.exclude(EARLIER, () -> readmitted.set(true));
+    member.core.exclude(earlier, () -> readmitted.set(true));
   }
 
   private void lead() {
