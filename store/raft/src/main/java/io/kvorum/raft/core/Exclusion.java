@@ -15,10 +15,9 @@ import java.util.Set;
  * leader is down or has cut the evidence from its log.
  *
  * <ol>
- *   <li>The member neither votes, campaigns, follows a leader nor changes its term or log. It only
- *       shows its entries to peers that ask for them.
+ *   <li>The member neither votes, campaigns, follows a leader nor supplies entries to its peers.
  *   <li>It asks the voters for its last committed entry, with the request of {@link EntryRepair}.
- *   <li>If a quorum has that entry, every future leader has it too, and the exclusion ends.
+ *   <li>The exclusion ends if a quorum has that entry, and no voter has shown another history.
  *   <li>Otherwise it stops again with the earlier evidence, an election timeout after a voter has
  *       shown that it went on without that entry. Until then, it waits.
  * </ol>
@@ -32,7 +31,11 @@ final class Exclusion {
   private final Optional<Entry> own;
 
   private final Set<Long> holders = new HashSet<>();
-  private final Set<Long> objectors = new HashSet<>();
+
+  /** A voter has gone on, and does not show the entry. It may only have cut it. */
+  private boolean doubted;
+
+  private boolean contradicted;
   private long ticks;
   private int ticksSinceObjection;
 
@@ -59,11 +62,12 @@ final class Exclusion {
   /** Returns whether the exclusion has ended. */
   boolean tick() {
     Membership membership = parts.memberships.current();
-    if (holders.stream().filter(membership::isVoter).count() >= membership.quorum()) {
+    if (!contradicted
+        && holders.stream().filter(membership::isVoter).count() >= membership.quorum()) {
       parts.log.commitTo(index);
       return true;
     }
-    if (!objectors.isEmpty() && ++ticksSinceObjection >= parts.config.electionTicks()) {
+    if ((doubted || contradicted) && ++ticksSinceObjection >= parts.config.electionTicks()) {
       throw cause;
     }
     if (ticks++ % EntryRepair.RETRY_TICKS == 0) {
@@ -77,14 +81,14 @@ final class Exclusion {
   }
 
   void step(Message m) {
-    if (m.type() == Message.Type.REPAIR_REQUEST && !m.wantsSnapshot()) {
-      parts.repair.onRequest(m);
-    } else if (m.type() == Message.Type.REPAIR_RESPONSE && m.index() == index) {
-      if (!m.entries().isEmpty() && isOwn(m.entries().getFirst())) {
-        holders.add(m.from());
-      } else if (m.commit() >= index || parts.log.lacks(m.commit(), m.logTerm())) {
-        objectors.add(m.from());
-      }
+    if (m.type() != Message.Type.REPAIR_RESPONSE || m.index() != index) {
+      return;
+    }
+    contradicted |= parts.log.contradictsCommitted(m.commit(), m.logTerm());
+    if (!m.entries().isEmpty() && isOwn(m.entries().getFirst())) {
+      holders.add(m.from());
+    } else {
+      doubted |= m.commit() >= index || parts.log.lacks(m.commit(), m.logTerm());
     }
   }
 

@@ -17,6 +17,8 @@ import java.util.List;
  *       answer got lost, the leader asks again after a heartbeat.
  *   <li>Each entry that a message names is compared with the committed ones, and a contradiction stops the member. An acknowledgement covers
  *       only what was compared, and names its term. If that was cut from the log, it names the last cut entry, which the leader compares.
+ *   <li>APPEND of a leader that has committed less of its own term than this member: it is late, or a majority that was rolled back uses the
+ *       term a second time. Unless this leader is known to match, it is only asked for a read index.
  *   <li>APPEND whose previous entry does not match: refused with the highest index at which the logs may match, given the term that the
  *       leader named, and the term there.
  *   <li>SNAPSHOT that is no news, or whose last entry the log already holds: the commit index moves, nothing is installed. Otherwise it
@@ -56,10 +58,16 @@ final class Follower {
     }
     RaftLog log = parts.log;
     int committed = Math.clamp(log.commit() - m.index(), 0, m.entries().size());
-    if (m.index() < log.commit()) {
-      requireSameHistory(m, committed);
-    } else if (!log.matches(m.index(), m.logTerm())) {
+    boolean follows = m.index() >= log.commit() && log.matches(m.index(), m.logTerm());
+    if (!follows) {
       log.requireSameHistory(m.index(), m.logTerm());
+      m.entries().subList(0, committed).forEach(entry -> log.requireSameHistory(entry.index(), entry.term()));
+    }
+    if (m.commit() < log.commit() && comparedTo < log.commit() && log.term(log.commit()) == m.term()) {
+      parts.reads.checkLeader();
+      return;
+    }
+    if (!follows && m.index() >= log.commit()) {
       long hint = log.lastAtOrBelowTerm(Math.min(m.index(), log.lastIndex()), m.logTerm());
       long hintTerm = hint >= log.firstIndex() - 1 ? log.term(hint) : 0;
       parts.outbox.send(parts.outbox.rejected(m.from(), parts.roles.term(), m.index(), hint, hintTerm, log.commit()));
@@ -77,17 +85,6 @@ final class Follower {
     }
     answeredTo = matched;
     acknowledge(m.from(), matched, m.entries().isEmpty() ? m.logTerm() : m.entries().getLast().term());
-  }
-
-  /** Compares the previous entry of an APPEND, and so many of its entries. */
-  private void requireSameHistory(Message m, int count) {
-    RaftLog log = parts.log;
-    log.requireSameHistory(m.index(), m.logTerm());
-    m.entries().subList(0, count).forEach(entry -> log.requireSameHistory(entry.index(), entry.term()));
-    // Either the message is late, or a majority that was rolled back uses this term a second time.
-    if (m.commit() < log.commit() && comparedTo < log.commit() && log.term(log.commit()) == m.term()) {
-      parts.reads.checkLeader();
-    }
   }
 
   void onHeartbeat(Message m) {

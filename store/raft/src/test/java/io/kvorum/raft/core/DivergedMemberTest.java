@@ -130,6 +130,25 @@ class DivergedMemberTest {
   }
 
   @Test
+  void aLeaderThatUsesATermAgainGetsNoAcknowledgementWhileItHasCommittedLess() {
+    for (int repeated = 0; repeated < 3; repeated++) {
+      Message replacing = message(Type.APPEND, 2, 9, 2, 4, entry(10, 2, "bob"));
+      assertThat(receive(replacing)).extracting(Message::type).containsExactly(Type.READ_INDEX);
+      Message extending = message(Type.APPEND, 2, 10, 2, 4, entry(11, 2, "bob"));
+      assertThat(receive(extending)).extracting(Message::type).containsExactly(Type.READ_INDEX);
+    }
+    assertThat(member.durable.lastIndex()).isEqualTo(10);
+  }
+
+  @Test
+  void anExcludedMemberStaysOutWhileAVoterHasCommittedAnotherHistory() {
+    exclude();
+    receive(message(Type.REPAIR_RESPONSE, 0, 10, 2, 10, entry(10, 2, "alice")));
+    receive(new Outbox(OTHER).repairResponse(SELF, 10, List.of(), 7, 3, 0));
+    assertThatThrownBy(() -> tick(10)).isSameAs(earlier);
+  }
+
+  @Test
   void aCandidateWithoutTheCommittedEntriesGetsNoVote() {
     assertThat(receive(message(Type.VOTE, 4, 8, 3, 0)).getFirst().isRejected()).isTrue();
     assertThat(receive(message(Type.VOTE, 4, 11, 3, 0)).getFirst().isRejected()).isFalse();
@@ -138,7 +157,8 @@ class DivergedMemberTest {
   @Test
   void anExcludedMemberOnlyAsksForItsEntryHoweverLongNobodyResponds() {
     exclude();
-    for (Type type : List.of(Type.APPEND, Type.HEARTBEAT, Type.PRE_VOTE, Type.VOTE)) {
+    for (Type type :
+        List.of(Type.APPEND, Type.HEARTBEAT, Type.PRE_VOTE, Type.VOTE, Type.REPAIR_REQUEST)) {
       assertThat(receive(message(type, 9, 10, 2, 10))).isEmpty();
     }
     assertThat(receive(snapshot(20, 3))).isEmpty();

@@ -70,9 +70,7 @@ final class Evidence {
   }
 
   void sends(Message m) {
-    boolean repairs =
-        m.type() == Message.Type.REPAIR_REQUEST || m.type() == Message.Type.REPAIR_RESPONSE;
-    if (member(m.from()).divergence != null && !repairs) {
+    if (member(m.from()).divergence != null && m.type() != Message.Type.REPAIR_REQUEST) {
       throw new Checker.Violation("exclusion: member " + m.from() + " sends " + m.type());
     }
     if (m.type() == Message.Type.VOTE_RESPONSE && !m.isRejected()) {

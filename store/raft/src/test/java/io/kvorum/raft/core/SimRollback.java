@@ -23,13 +23,16 @@ final class SimRollback {
     LOST_ENTRIES,
     UNDONE,
     READMITTED,
-    /** Two leaders have used one term, so no term reveals which of their entries differ. */
+    /**
+     * Two leaders have used one term, so no term reveals which of their entries differ, and the run
+     * ends. {@link DivergedMemberTest} has the cases that a commit index still reveals.
+     */
     UNDETECTABLE_REUSED_TERM,
     /** Only the records in the snapshot, which this model lacks, could reveal the rollback. */
     UNDETECTABLE_SNAPSHOT,
     /** The candidate has cut the entry at which its history differs from that of its voter. */
     UNDETECTABLE_VOTE,
-    /** The peers have cut the entry that would prove that the mistake is undone. */
+    /** The peers have cut the entry that would prove the undo, or too many are excluded. */
     UNPROVABLE_UNDO
   }
 
@@ -81,7 +84,7 @@ final class SimRollback {
   }
 
   private void restore(Map<SimMember, Disk> snapshots) {
-    if (simulation.isHealing()) {
+    if (simulation.isHealing() || snapshots.isEmpty()) {
       return;
     }
     stoppedAll = random.nextInt(4) > 0;
@@ -157,6 +160,8 @@ final class SimRollback {
 
   private boolean peersShowItsEntry(SimMember member) {
     long known = Math.max(member.divergence.committedIndex(), member.checkpoint.index());
-    return members.stream().allMatch(m -> m == member || m.durable.firstIndex() <= known);
+    long excluded = members.stream().filter(m -> m.divergence != null).count();
+    return 2 * excluded < members.size()
+        && members.stream().allMatch(m -> m == member || m.durable.firstIndex() <= known);
   }
 }
