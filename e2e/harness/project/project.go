@@ -10,8 +10,8 @@ import (
 
 // The last release, which the tests upgrade from and roll back to.
 const (
-	LastRelease = "f4fb4732"
-	LastVersion = "0.5.0"
+	LastRelease = "4fc8031f"
+	LastVersion = "0.6.0"
 )
 
 // Versions returns the version in the root pom.xml and the next minor version, which are the tags

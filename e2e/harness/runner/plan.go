@@ -34,6 +34,7 @@ var (
 
 const (
 	lastRelease   = project.LastRelease
+	fifthRelease  = "f4fb4732"
 	fourthRelease = "2f309a73"
 	thirdRelease  = "d7a6619"
 	secondRelease = "6336d31"
@@ -117,7 +118,7 @@ func newPlan(s settings) plan {
 			{name: "object-storage", run: "tools/backup/check.sh " + prebuilt, needs: []string{"package", "s3-server", "storage-emulators"}, requires: []requirement{curl, python}, cores: 0.5},
 		}, step{name: "object-storage-tls", run: "TLS=1 tools/backup/check.sh " + prebuilt, needs: []string{"package", "s3-server", "storage-emulators"}, cores: 0.5})},
 		{"upgrade", reliability, "data of earlier releases opens; members roll forward and back under load", []step{
-			upgrade(lastRelease), upgrade(fourthRelease), upgrade(thirdRelease), upgrade(secondRelease), upgrade(firstRelease),
+			upgrade(lastRelease), upgrade(fifthRelease), upgrade(fourthRelease), upgrade(thirdRelease), upgrade(secondRelease), upgrade(firstRelease),
 		}},
 		{"space", reliability, "full volumes lose nothing, and are freed as the manual says; leases survive paused members; causes of slowness are named", []step{
 			{name: "space", run: goTest + `./reliability/space -server "$SERVER" -old "$(reliability/roll/build.sh ` + lastRelease + `)"`,
@@ -239,7 +240,7 @@ func preparations(s settings) []step {
 }
 
 func releases() []string {
-	return []string{lastRelease, fourthRelease, thirdRelease, secondRelease, firstRelease}
+	return []string{lastRelease, fifthRelease, fourthRelease, thirdRelease, secondRelease, firstRelease}
 }
 
 func pick(s settings, short, long string) string {

@@ -76,7 +76,7 @@ func rollback(w *world) error {
 				return w.runFromManual(clustersManual, "kubectl patch kvc demo --type merge -p '{\"spec\": {\"version\"", w.root)
 			})
 		}),
-		// The new fields stay set, and the new operator has to work with CRDs that prune them.
+		// The optional fields stay set, and the new operator has to work with the CRDs of the release.
 		timed("the CRDs are rolled back", func() error {
 			return d.changeOperator(oldVersion, 5<<28, func() error {
 				return w.runFromManual(operatorManual, "kubectl apply --server-side --force-conflicts", released)

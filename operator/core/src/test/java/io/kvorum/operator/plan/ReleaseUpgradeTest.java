@@ -33,7 +33,9 @@ class ReleaseUpgradeTest {
     "0.4.0, 0.3.0",
     "0.5.0, 0.4.0",
     "0.5.0, 0.6.0",
-    "0.6.0, 0.5.0"
+    "0.6.0, 0.5.0",
+    "0.6.0, 0.7.0",
+    "0.7.0, 0.6.0"
   })
   void membersJobsAndAgentsGetTheNewImage(String from, String to) {
     Scene scene = scene(from, from, to);
@@ -51,6 +53,8 @@ class ReleaseUpgradeTest {
     "0.5.0, 0.3.0",
     "0.6.0, 0.4.0",
     "0.4.0, 0.6.0",
+    "0.5.0, 0.7.0",
+    "0.7.0, 0.5.0",
     "0.4.0, 0.0.1",
     "1.1.0, 1.4.0"
   })
