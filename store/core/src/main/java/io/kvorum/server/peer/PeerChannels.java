@@ -18,11 +18,6 @@ public interface PeerChannels {
    */
   ManagedChannel open(PeerUrls.Endpoint endpoint, Consumer<String> failed, long patienceMillis, Consumer<ExtensionFrames> offered);
 
-  /** For a caller that keeps trying: a connection that stays silent is soon given up for the next. */
-  default ManagedChannel open(PeerUrls.Endpoint endpoint, Consumer<String> failed, Consumer<ExtensionFrames> offered) {
-    return open(endpoint, failed, HandshakeTimeouts.TIMEOUT_MILLIS_MIN, offered);
-  }
-
   /** For a single call, which learns of a failure itself. It has no second connection, so it waits for a slow proxy. */
   default ManagedChannel open(PeerUrls.Endpoint endpoint) {
     return open(endpoint, why -> {}, HandshakeTimeouts.SINGLE_CALL_MILLIS, frames -> {});

@@ -1,8 +1,6 @@
 package io.kvorum.server.peer;
 
-import io.grpc.CallOptions;
 import io.grpc.Channel;
-import io.grpc.ClientCall;
 import io.grpc.ClientInterceptors;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
@@ -14,13 +12,13 @@ import io.kvorum.protocol.internal.PeerGrpc;
 import io.kvorum.protocol.internal.ProbeRequest;
 import io.kvorum.protocol.internal.ProbeResponse;
 import io.kvorum.protocol.internal.RaftMessages;
-import io.kvorum.protocol.internal.StreamEnd;
 import io.kvorum.raft.Message;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.cluster.PeerUrls;
-import io.kvorum.server.front.ExtensionFrames;
 import io.kvorum.server.logging.Log;
+import io.kvorum.server.peer.PeerConnection.State;
+import io.kvorum.server.peer.PeerConnection.Stream;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -36,26 +34,20 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * The way to one other member: a control connection and a bulk connection, each with one ordered stream of messages.
+ * The way to one other member: a control and a bulk {@link PeerConnection}, each with one ordered stream of messages.
  * Everything but {@link #offer} and the getters runs on the
  * transport's one thread.
- *
- * <pre>
- * DOWN ──dial──▶ CONNECTING ──accepted──▶ UP
- *  ▲                 │                     │
- *  └────retry────────┴──────broken─────────┘      closed from any
- * </pre>
  *
  * <p>A broken stream is opened again at once; a member that cannot be reached is tried every 50 to 200 ms, one that refuses us every second. With
  * several URLs, each try takes the next. Each step of a try has a bound of its own ({@link HandshakeTimeouts}, and here the stream's), and a member that calls us while we
  * try is tried anew at once: what has gone out before it listened may have ended at a proxy that keeps quiet. If that member still cannot be reached a second
  * later, its messages go over the stream that it has opened ({@link ReturnPath}) until ours is up.
  *
- * <p>These states are those of the control connection. While it is up, a bulk connection carries the {@linkplain Outbox#isBulk entries}, so that heartbeats
+ * <p>All that concerns the control connection. While it is up, a bulk connection carries the {@linkplain Outbox#isBulk entries}, so that heartbeats
  * and calls never wait behind them. They share the control connection if the bulk connection does not come about in time, and for a member before 0.6.0, which
  * would take a second stream for a replacement of the first.
  */
-final class PeerLink {
+final class PeerLink implements PeerConnection.Listener {
   private static final Log LOG = Log.of(PeerLink.class);
   private static final long RETRY_MILLIS_MIN = 50;
   private static final long RETRY_MILLIS_MAX = 200;
@@ -72,7 +64,6 @@ final class PeerLink {
   private static final long PROBE_MILLIS = 5_000;
   private static final int BATCH_MESSAGES = 256;
   private static final long BATCH_BYTES = 1 << 20;
-  private static final CallOptions OPTIONS = CallOptions.DEFAULT.withOnReadyThreshold(1 << 20);
 
   private final long id;
   private final PeerIdentity self;
@@ -86,13 +77,11 @@ final class PeerLink {
   private final long createdNanos = System.nanoTime();
   private final SilenceWatch silence;
   private final SilenceWatch bulkSilence;
+  private final PeerConnection control;
+  private final PeerConnection bulk;
 
   private List<PeerUrls.Endpoint> endpoints = List.of();
   private int dialled;
-  private volatile ManagedChannel channel;
-  private Stream stream;
-  private volatile ManagedChannel bulkChannel;
-  private Stream bulk;
   /** Whether bulk messages stay off the control connection. */
   private volatile boolean separate;
   private Future<?> retry;
@@ -108,11 +97,12 @@ final class PeerLink {
   /** Only of a stream that was opened while ours was down: an older one may have broken unnoticed together with ours. Null for none. */
   private ReturnPath returnPath;
   private long returnPathSinceNanos;
-  /** Whether messages take the return path. */
-  private volatile boolean returning;
-  /** Since when messages get through, {@link System#nanoTime}; meaningful while {@code up} or {@code returning}. */
+  /** Since when messages get through, {@link System#nanoTime}; written before the {@code route} that makes it meaningful. */
   private volatile long upSinceNanos;
-  private volatile boolean up;
+  private volatile Route route = Route.NONE;
+
+  /** Where messages go, apart from those for the bulk connection. */
+  private enum Route { NONE, RETURN_PATH, CONTROL }
 
   /** What a link has to tell. Called on the transport's thread. */
   interface PeerEvents {
@@ -139,6 +129,8 @@ final class PeerLink {
     this.silence = new SilenceWatch(loop, electionMillis, this::probeAnew);
     // This connection fills the link and so loses packets, and replacing it wastes the data in flight.
     this.bulkSilence = new SilenceWatch(loop, 2 * electionMillis, this::probeAnew);
+    this.control = new PeerConnection(false, channels, silence, this::post, this);
+    this.bulk = new PeerConnection(true, channels, bulkSilence, this::post, this);
     this.guard = guard;
     this.meter = meter;
     this.counts = meter.of(id);
@@ -169,23 +161,23 @@ final class PeerLink {
 
   /** For how many milliseconds messages have been getting through, -1 when they are not; any thread. */
   long connectedMillis() {
-    return up || returning ? TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - upSinceNanos) : -1;
+    return route != Route.NONE ? TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - upSinceNanos) : -1;
   }
 
   /** Any thread. */
   boolean usesReturnPath() {
-    return returning;
+    return route == Route.RETURN_PATH;
   }
 
   /** For single calls; null before the first dial. Any thread. */
   Channel channel() {
-    Channel open = channel;
+    Channel open = control.channel();
     return open == null ? null : ClientInterceptors.intercept(open, silence);
   }
 
   /** As {@link #channel}, for a call that transfers much data. */
   Channel bulkChannel() {
-    Channel open = bulkChannel;
+    Channel open = bulk.channel();
     return open == null || !separate ? channel() : ClientInterceptors.intercept(open, bulkSilence);
   }
 
@@ -201,7 +193,7 @@ final class PeerLink {
     }
     PeerUrls.Endpoint current = endpoint();
     endpoints = newEndpoints;
-    if (channel != null && newEndpoints.contains(current)) {
+    if (control.state() != State.CLOSED && newEndpoints.contains(current)) {
       dialled = newEndpoints.indexOf(current);
       return;
     }
@@ -215,19 +207,15 @@ final class PeerLink {
     if (closed || target == null) {
       return;
     }
-    if (channel == null) {
+    if (control.stream() == null) {
       try {
-        failure = new AtomicReference<>();
-        channel = channels.open(target, failure::set, frames -> post(() -> offered(stream, frames)));
+        failure = control.state() == State.CLOSED ? new AtomicReference<>() : failure;
+        control.open(target, self.headers(id), failure::set);
       } catch (IllegalArgumentException e) {
         complain("cannot dial remote peer", e.getMessage());
         retryIn(REFUSED_MILLIS);
         return;
       }
-    }
-    if (stream == null) {
-      stream = new Stream(channel, silence, OPTIONS.withWaitForReady());
-      stream.start(PeerIdentity.RETURN_PATH);
     }
     retryIn(retryMillis);
   }
@@ -241,7 +229,7 @@ final class PeerLink {
 
   /** Until the stream is up: gRPC's own back-off grows to minutes, ours must find a restarted member at once. */
   private void retry() {
-    if (closed || up) {
+    if (closed || route == Route.CONTROL) {
       return;
     }
     chooseReturnPath();
@@ -249,7 +237,7 @@ final class PeerLink {
       outbox.takeProposals().forEach(events::returned);
     }
     retryMillis = Math.min(RETRY_MILLIS_MAX, retryMillis * 2);
-    switch (channel == null ? ConnectivityState.IDLE : channel.getState(true)) {
+    switch (control.state() == State.CLOSED ? ConnectivityState.IDLE : control.channel().getState(true)) {
       case TRANSIENT_FAILURE -> unreachable(Objects.requireNonNullElse(failure.get(), "cannot resolve host name " + endpoint().plainHost()));
       case READY -> awaitStream();
       case IDLE, CONNECTING, SHUTDOWN -> readyNanos = 0;
@@ -263,10 +251,10 @@ final class PeerLink {
     }
     if (!returnPath.isOpen()) {
       dropReturnPath();
-    } else if (!returning && System.nanoTime() - returnPathSinceNanos >= RETURN_PATH_AFTER_NANOS) {
+    } else if (route == Route.NONE && System.nanoTime() - returnPathSinceNanos >= RETURN_PATH_AFTER_NANOS) {
       complain("cannot connect to remote peer; sending messages over its own connection", "check the peer URL and any proxy in front of it: forwarded requests need a connection to it");
       upSinceNanos = System.nanoTime();
-      returning = true;
+      route = Route.RETURN_PATH;
       returnPath.onReady(() -> post(this::drain));
       outbox.connected();
       drain();
@@ -274,10 +262,10 @@ final class PeerLink {
   }
 
   private void dropReturnPath() {
-    if (returning && outbox.disconnected()) {
+    if (route == Route.RETURN_PATH && outbox.disconnected()) {
       events.unreachable(id);
     }
-    returning = false;
+    route = Route.NONE;
     returnPath = null;
   }
 
@@ -293,14 +281,14 @@ final class PeerLink {
       hangUp("trying the next peer URL");
       dialled++;
     } else {
-      channel.resetConnectBackoff();
+      control.channel().resetConnectBackoff();
     }
   }
 
   /** The other side speaks HTTP/2, which a proxy may do for a member that is down. */
   private void awaitStream() {
     long now = System.nanoTime();
-    if (stream == null) {
+    if (control.state() == State.IDLE) {
       // Refused, and about to be asked for again.
       readyNanos = 0;
     } else if (readyNanos == 0) {
@@ -315,13 +303,13 @@ final class PeerLink {
 
   /** The member has opened its stream to us, so it listens: a connection that it has not answered on yet is given up for a new one. */
   void heard(ReturnPath path) {
-    if (closed || up) {
+    if (closed || route == Route.CONTROL) {
       return;
     }
     dropReturnPath();
     returnPath = path;
     returnPathSinceNanos = System.nanoTime();
-    if (channel == null || channel.getState(false) != ConnectivityState.READY) {
+    if (control.state() == State.CLOSED || control.channel().getState(false) != ConnectivityState.READY) {
       hangUp("the member has connected from its side");
     }
     retryMillis = RETRY_MILLIS_MIN;
@@ -335,16 +323,15 @@ final class PeerLink {
     }
   }
 
-  private void drain() {
+  @Override
+  public void drain() {
     outbox.draining();
-    if (returning) {
-      drain(_ -> true, returnPath::isReady, returnPath::send);
-    } else if (up) {
-      drain(message -> !separate || !Outbox.isBulk(message), stream::isReady, stream::send);
+    switch (route) {
+      case RETURN_PATH -> drain(_ -> true, returnPath::isReady, returnPath::send);
+      case CONTROL -> drain(message -> !separate || !Outbox.isBulk(message), control::isReady, control::send);
+      case NONE -> {}
     }
-    if (bulk != null) {
-      drain(Outbox::isBulk, bulk::isReady, bulk::send);
-    }
+    drain(Outbox::isBulk, bulk::isReady, bulk::send);
   }
 
   private void drain(Predicate<Message> wanted, BooleanSupplier ready, Consumer<RaftMessages> send) {
@@ -362,26 +349,21 @@ final class PeerLink {
     }
   }
 
-  /** An offer comes just before the stream is accepted. One from a connection that was given up meanwhile is not ready. */
-  private static void offered(Stream which, ExtensionFrames frames) {
-    if (which != null && !which.accepted && frames.isReady()) {
-      which.frames = frames;
-    }
+  @Override
+  public void received(RaftMessages batch) {
+    events.received(id, batch);
   }
 
-  private void accepted(Stream which, boolean keepsAlive) {
-    if (which.hasEnded() || which.accepted) {
-      return;
-    }
-    which.accepted = true;
+  @Override
+  public void accepted(PeerConnection connection, boolean keepsAlive) {
     separate = keepsAlive;
-    if (which == bulk) {
+    if (connection == bulk) {
       drain();
       return;
     }
-    upSinceNanos = returning ? upSinceNanos : System.nanoTime();
-    up = true;
-    returning = false;
+    Stream which = control.stream();
+    upSinceNanos = route == Route.RETURN_PATH ? upSinceNanos : System.nanoTime();
+    route = Route.CONTROL;
     returnPath = null;
     counts.active = true;
     outbox.connected();
@@ -405,46 +387,36 @@ final class PeerLink {
     connect();
   }
 
-  private void connectBulk(Stream control) {
-    if (control.hasEnded()) {
+  private void connectBulk(Stream controlStream) {
+    if (controlStream.hasEnded()) {
       return;
     }
-    bulkChannel = channels.open(endpoint(), _ -> {}, HandshakeTimeouts.SINGLE_CALL_MILLIS, frames -> post(() -> offered(bulk, frames)));
-    Stream opened = new Stream(bulkChannel, bulkSilence, OPTIONS);
-    bulk = opened;
-    opened.start(PeerIdentity.BULK);
-    bulkSilence.watch(opened, () -> bulkEnded(SILENT));
-    loop.schedule(() -> stopWaitingFor(opened), BULK_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+    bulk.open(endpoint(), self.headers(id), _ -> {});
+    Stream opened = bulk.stream();
+    bulkSilence.watch(opened, () -> bulkEnded(bulk.state() == State.UP, SILENT));
+    loop.schedule(() -> stopWaitingForBulk(opened.isOpening()), BULK_WAIT_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  private void stopWaitingFor(Stream which) {
-    if (which == bulk && !which.accepted) {
+  private void stopWaitingForBulk(boolean neverAccepted) {
+    if (neverAccepted) {
       complain("entries share one connection with heartbeats", "the peer has not accepted a second connection; check that it runs, and any proxy in front of it");
       separate = false;
       drain();
     }
   }
 
-  private void bulkEnded(Status status) {
-    Stream control = stream;
-    loop.schedule(() -> connectBulk(control), bulk.accepted ? RETRY_MILLIS_MIN : REFUSED_MILLIS, TimeUnit.MILLISECONDS);
-    if (bulk.accepted) {
+  private void bulkEnded(boolean wasUp, Status status) {
+    Stream controlStream = control.stream();
+    loop.schedule(() -> connectBulk(controlStream), wasUp ? RETRY_MILLIS_MIN : REFUSED_MILLIS, TimeUnit.MILLISECONDS);
+    if (wasUp) {
       LOG.info("lost the bulk connection with remote peer", "remote-peer-id", MemberIds.hex(id), "error", Calls.reason(status));
       counts.sentFailures.increment();
       // The member would reject the entries that follow those that were lost.
       outbox.take(Outbox.MESSAGES_MAX, Long.MAX_VALUE, message -> message.type() == Message.Type.APPEND);
       events.unreachable(id);
     }
-    stopWaitingFor(bulk);
-    closeBulk();
-  }
-
-  private void closeBulk() {
-    if (bulk != null) {
-      bulk = null;
-      bulkChannel.shutdownNow();
-      bulkChannel = null;
-    }
+    stopWaitingForBulk(!wasUp);
+    bulk.close();
   }
 
   /** Probes the member over a connection of its own. */
@@ -452,7 +424,7 @@ final class PeerLink {
     ManagedChannel fresh = channels.open(endpoint());
     return callProbe(fresh).whenComplete((_, failed) -> post(() -> {
       fresh.shutdownNow();
-      if (failed != null && up) {
+      if (failed != null && route == Route.CONTROL) {
         complain("remote peer is silent", "a new connection gets no response either; check that the peer runs, and its network and any proxy");
       }
     }));
@@ -469,13 +441,12 @@ final class PeerLink {
 
   /** Measures a round trip now and every second, as long as the stream is up. */
   private void probe(Stream which) {
-    Channel to = channel;
-    if (closed || which != stream || !up || to == null) {
+    if (which.hasEnded()) {
       return;
     }
     long began = System.nanoTime();
     long sentMillis = System.currentTimeMillis();
-    callProbe(to).thenAccept(
+    callProbe(control.channel()).thenAccept(
         response -> {
           long now = System.nanoTime();
           counts.roundTrips.record(now - began);
@@ -491,18 +462,14 @@ final class PeerLink {
     loop.schedule(() -> probe(which), 1, TimeUnit.SECONDS);
   }
 
-  private void ended(Stream which, Status status, Metadata trailers) {
-    if (which == bulk) {
-      bulkEnded(status);
-    }
-    if (which != stream) {
+  @Override
+  public void ended(PeerConnection connection, boolean wasUp, Status status, Metadata trailers) {
+    if (connection == bulk) {
+      bulkEnded(wasUp, status);
       return;
     }
-    stream = null;
-    readyNanos = 0;
-    boolean wasUp = up;
     down();
-    if (!returning && outbox.disconnected()) {
+    if (route == Route.NONE && outbox.disconnected()) {
       counts.sentFailures.increment();
       events.unreachable(id);
     }
@@ -530,40 +497,32 @@ final class PeerLink {
   }
 
   private void hangUp(String why) {
-    Stream ending = stream;
-    stream = null;
-    readyNanos = 0;
-    if (up) {
+    if (route == Route.CONTROL) {
       // What waits for a first connection goes on waiting.
       outbox.disconnected();
     }
     down();
-    if (ending != null) {
-      ending.call.cancel(why, null);
-    }
-    if (channel != null) {
-      channel.shutdownNow();
-      channel = null;
-    }
+    control.hangUp(why);
   }
 
   private void down() {
-    if (up) {
+    if (route == Route.CONTROL) {
       counts.disconnects.increment();
+      route = Route.NONE;
     }
-    up = false;
+    readyNanos = 0;
     counts.active = false;
-    closeBulk();
+    bulk.close();
   }
 
   /** Hangs up for good; nothing is reported any more. */
   void close() {
     closed = true;
-    returning = false;
     if (retry != null) {
       retry.cancel(false);
     }
     hangUp("closing");
+    route = Route.NONE;
   }
 
   private void post(Runnable task) {
@@ -571,72 +530,6 @@ final class PeerLink {
       loop.execute(task);
     } catch (RejectedExecutionException e) {
       LOG.debug("the transport's thread has stopped");
-    }
-  }
-
-  /** One attempt at a stream. Callbacks may come on several threads; they are moved to the transport's. */
-  final class Stream extends ClientCall.Listener<StreamEnd> {
-    private final ClientCall<RaftMessages, StreamEnd> call;
-    private final long keepAliveMillis;
-    private boolean accepted;
-
-    /** Carries the messages in place of the call. Null behind an HTTP/2 proxy, and for a member before 0.5.0. */
-    private ExtensionFrames frames;
-
-    Stream(Channel connection, SilenceWatch watch, CallOptions options) {
-      this.call = watch.interceptCall(PeerGrpc.getMessagesMethod(), options, connection);
-      this.keepAliveMillis = watch.keepAliveMillis();
-    }
-
-    void start(Metadata.Key<String> kind) {
-      Metadata headers = self.headers(id);
-      headers.put(kind, "true");
-      headers.put(PeerIdentity.KEEP_ALIVE_MILLIS, Long.toHexString(keepAliveMillis));
-      call.start(this, headers);
-      call.request(2);
-    }
-
-    boolean isReady() {
-      return accepted && (frames == null ? call.isReady() : frames.isReady());
-    }
-
-    boolean hasEnded() {
-      return this != stream && this != bulk;
-    }
-
-    /** Shows the member that this direction works too. */
-    void keepAlive() {
-      if (frames != null && isReady()) {
-        send(RaftMessages.getDefaultInstance());
-      }
-    }
-
-    void send(RaftMessages messages) {
-      if (frames == null) {
-        call.sendMessage(messages);
-      } else {
-        frames.send(messages, this::onReady);
-      }
-    }
-
-    @Override
-    public void onMessage(StreamEnd response) {
-      if (response.hasReturned()) {
-        events.received(id, response.getReturned());
-      } else {
-        post(() -> accepted(this, response.getKeepsAlive()));
-      }
-      call.request(1);
-    }
-
-    @Override
-    public void onReady() {
-      post(PeerLink.this::drain);
-    }
-
-    @Override
-    public void onClose(Status status, Metadata trailers) {
-      post(() -> ended(this, status, trailers));
     }
   }
 }

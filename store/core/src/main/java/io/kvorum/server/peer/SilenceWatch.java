@@ -43,12 +43,12 @@ final class SilenceWatch extends ClientStreamTracer.Factory implements ClientInt
   }
 
   /** Watches the connection until the stream ends. */
-  void watch(PeerLink.Stream stream, Runnable dropped) {
+  void watch(PeerConnection.Stream stream, Runnable dropped) {
     heardNanos = System.nanoTime();
     check(stream, dropped, false);
   }
 
-  private void check(PeerLink.Stream stream, Runnable dropped, boolean peerAnswers) {
+  private void check(PeerConnection.Stream stream, Runnable dropped, boolean peerAnswers) {
     if (stream.hasEnded()) {
       return;
     }
@@ -71,7 +71,8 @@ final class SilenceWatch extends ClientStreamTracer.Factory implements ClientInt
     }
   }
 
-  private void checkIn(long millis, PeerLink.Stream stream, Runnable dropped, boolean peerAnswers) {
+  private void checkIn(
+      long millis, PeerConnection.Stream stream, Runnable dropped, boolean peerAnswers) {
     var _ = loop.schedule(() -> check(stream, dropped, peerAnswers), millis, MILLISECONDS);
   }
 
