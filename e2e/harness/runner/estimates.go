@@ -25,7 +25,7 @@ func estimates() map[string]int {
 		"patroni": 70, "coredns": 25, "node": 25, "pod-dns": 70,
 		"clients-through-agent": 90, "patroni-through-agent": 70, "differential-through-agent": 40, "prometheus-targets": 35,
 		// Reliability.
-		"histories": 270, "histories-mistakes": 240, "planted-bugs": 110, "faults": 70, "hostile": 70,
+		"histories": 270, "histories-mistakes": 270, "histories-snapshots": 150, "planted-bugs": 110, "faults": 70, "hostile": 70,
 		"soak": 280, "disasters": 145, "tenants": 500, "space": 430,
 		// Tools, Kubernetes and packaging.
 		"agent": 70, "backups": 360, "object-storage": 120, "backup-timer": 70, "console": 150, "manual": 110,

@@ -341,7 +341,8 @@ func histories(s settings) []step {
 	}
 	return onlyLong(s, []step{history("histories", `-members 3 -seed "$SEED" -faults `+pick(s, "26", "1000")),
 		// Of two consecutive clusters, one has --wal-dir.
-		history("histories-mistakes", `-mistakes -seed "$SEED" `+pick(s, "-faults 64 -window 32", "-faults 500 -window 125"))},
+		history("histories-mistakes", `-mistakes -seed "$SEED" `+pick(s, "-faults 64 -window 32", "-faults 500 -window 125")),
+		history("histories-snapshots", `-snapshots -seed "$SEED" `+pick(s, "-faults 2 -window 1", "-faults 20 -window 5"))},
 		history("histories-mistakes-of-1", `-mistakes -members 1 -seed "$SEED" -faults 100`),
 		history("histories-damage", `-damage -seed "$SEED" -faults 500 -window 250`),
 		history("histories-degraded", `-degraded -seed "$SEED" -faults 40`),

@@ -201,8 +201,8 @@ func (a *administrator) try(m mistake, victims, members []*member) error {
 	if err == nil && !slices.ContainsFunc(attempts, func(t *attempt) bool { return !t.accepted }) {
 		err = a.awaitRepair(members, nil)
 	}
-	if !m.running {
-		for _, v := range victims {
+	for _, v := range victims {
+		if !m.running || !v.Running() { // No restart may meet a half-undone mistake.
 			v.Kill()
 		}
 	}

@@ -50,6 +50,9 @@ func (t *attempt) protected() []directories {
 func (t *attempt) awaitReaction() error {
 	switch t.reaction() {
 	case exits:
+		if !t.restartRefuses() {
+			t.endRestarts()
+		}
 		return t.awaitExit()
 	case keepsFiles:
 		// A busy member may need a new file, and cannot continue without it.
@@ -86,7 +89,20 @@ func (t *attempt) awaitExit() error {
 		}
 	}
 	t.w.count("exits of running members")
-	return nil
+	if !t.restartRefuses() {
+		return nil
+	}
+	restart, err := t.awaitFailedRestart(backLimit)
+	if err != nil {
+		return err
+	}
+	return t.requireRefusal(restart, 0)
+}
+
+// restartRefuses reports whether the files reveal the mistake to a member that starts. Otherwise a restart could serve foreign data or vote twice.
+func (t *attempt) restartRefuses() bool {
+	stopped := mistake{t.kind, t.target, false}
+	return stopped.reaction() == refuses && (t.kind != older || t.target != both)
 }
 
 func (t *attempt) requireRefusal(process *local.Member, logged int) error {
@@ -110,8 +126,8 @@ func (t *attempt) requireRefusal(process *local.Member, logged int) error {
 }
 
 // hidden describes another process on the member's machine, which clients do not reach.
-func (t *attempt) hidden() *local.Member {
-	return &local.Member{Name: t.Name, Dir: t.Dir, Peer: t.Peer, Client: withPort(t.Client, hiddenClientPort), LogTo: t.LogTo + ".hidden"}
+func (m *member) hidden() *local.Member {
+	return &local.Member{Name: m.Name, Dir: m.Dir, Peer: m.Peer, Client: withPort(m.Client, hiddenClientPort), LogTo: m.LogTo + ".hidden"}
 }
 
 func withPort(url string, port int) string {

@@ -5,8 +5,11 @@
 //	histories -server PROGRAM -damage [-kinds NAME,...] ...        only damages files, several at a time, and counts each as a fault
 //	histories -server PROGRAM -mistakes [-kinds NAME,...] ...        only makes administrators' mistakes with directories, and undoes them
 //	histories -server PROGRAM -degraded [-kinds NAME,...] ...        only slows disks, narrows links and drops connections, and requires progress meanwhile
+//	histories -server PROGRAM -snapshots ...        only restores volume snapshots of different times on three members, and undoes that
 //	histories -server PROGRAM -stale ...        must find violations: serializable reads are recorded as linearizable
 //	histories -check FILE        checks again the history that a run has left
+//
+// A supervisor restarts each member that exits, as the kubelet does. An exit that no fault explains still fails the run.
 //
 // The faults are spread over consecutive clusters, each with a seed of its own, so that histories stay short. A seed gives the same faults again, though
 // not the same moments. On a violation it prints the part of the history that shows it, and exits with 1; the history, the members' logs and their data stay. It needs
@@ -45,7 +48,7 @@ type settings struct {
 	kinds                            []kind
 	points                           []string
 	stale, damageOnly, mistakes      bool
-	degraded                         bool
+	degraded, snapshots              bool
 	wantedKinds                      []string
 }
 
@@ -64,6 +67,7 @@ func main() {
 	flag.BoolVar(&s.damageOnly, "damage", false, "inject only damage to files, and count each damaged file as a fault")
 	flag.BoolVar(&s.mistakes, "mistakes", false, "make only administrators' mistakes with directories, and count one fault for each member that they hit")
 	flag.BoolVar(&s.degraded, "degraded", false, "inject only slow disks, narrow links and silent drops, each until the cluster has made progress in spite of it")
+	flag.BoolVar(&s.snapshots, "snapshots", false, "only restore volume snapshots that were taken at different times, and undo that; needs three members of one version")
 	kinds := flag.String("kinds", "", "comma-separated kinds of faults, as a run tells them (default: all)")
 	points := flag.String("points", defaultPoints, "comma-separated names of fail points")
 	check := flag.String("check", "", "file of a history to check, instead of a run")
@@ -87,7 +91,8 @@ func main() {
 	if s.degraded {
 		s.kinds = slices.DeleteFunc(s.kinds, func(k kind) bool { return !slices.Contains(degradations, k) })
 	}
-	if s.server == "" || s.members < 1 || s.clients < 1 || s.faults < 0 || s.window < 1 || len(s.kinds) == 0 || s.damageOnly && s.mistakes {
+	if s.server == "" || s.members < 1 || s.clients < 1 || s.faults < 0 || s.window < 1 || len(s.kinds) == 0 || s.damageOnly && s.mistakes ||
+		s.snapshots && (s.members != 3 || s.old != "" || s.damageOnly || s.mistakes || s.degraded) {
 		flag.Usage()
 		os.Exit(2)
 	}
@@ -129,7 +134,7 @@ func run(s settings) int {
 	}
 	w, err := newWorld(s)
 	if w != nil {
-		defer w.cluster.StopAll()
+		defer w.stopAll()
 	}
 	if err == nil {
 		err = w.live(s)
@@ -154,7 +159,7 @@ func run(s settings) int {
 			status = 1
 		}
 	}
-	w.cluster.StopAll()
+	w.stopAll()
 	if status != 0 {
 		for _, m := range w.all() { // the disks end with this process
 			if err := m.dirs.copyTo(directories{filepath.Join(s.dir, m.Name), w.separateWAL}); err != nil {

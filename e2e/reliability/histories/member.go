@@ -45,6 +45,11 @@ type member struct {
 	old     bool // it runs the older program
 	// Each power cut, and each damage to the WAL, starts a new life. A member that then has no quorum may serve an older revision than before, but may lose nothing else.
 	life atomic.Int32
+
+	supervisor atomic.Pointer[supervisor] // nil while the suite keeps the member down
+	restarts   atomic.Int32               // by all its supervisors
+	// The files were damaged since the suite started the member, so a restart begins a new life.
+	damagedWhileRunning atomic.Bool
 }
 
 func newMember(dir, name, address string, separateWAL bool) (*member, error) {
@@ -95,8 +100,10 @@ func (m *member) metrics() string {
 	return text
 }
 
+func (m *member) fatal() string { return fatal(m.Member) }
+
 // fatal returns the log line that says why the member's last process exited, or the empty string.
-func (m *member) fatal() string {
+func fatal(m *local.Member) string {
 	log, _ := os.ReadFile(m.LogTo)
 	_, rest, _ := bytes.Cut(log[bytes.LastIndex(log, []byte(`"msg":"Running: "`))+1:], []byte(`"level":"fatal"`))
 	line, _, _ := bytes.Cut(rest, []byte("\n"))
@@ -155,21 +162,23 @@ func (m *member) suffers(t trouble, lasts time.Duration) error {
 	return m.writeTrouble(trouble{})
 }
 
-// start runs a member with the older or the current program.
-func (w *world) start(m *member, env ...string) error {
-	return w.startWith(m, m.Member, nil, env...)
-}
-
-// startWith runs a process on a member's machine. The flags override the usual ones.
-func (w *world) startWith(m *member, process *local.Member, flags []string, env ...string) error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if err := w.choose(m); err != nil {
+// startWith runs a process on a member's machine, without a supervisor. The flags override the usual ones.
+func (w *world) startWith(m *member, process *local.Member, flags []string) error {
+	launch, err := w.launcher(m, flags, nil)
+	if err != nil {
 		return err
 	}
+	return launch(process)
+}
+
+// launcher chooses the member's program, and returns a function that runs it.
+func (w *world) launcher(m *member, flags, env []string) (func(*local.Member) error, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	cluster := *w.cluster
 	cluster.Extra = slices.Concat(cluster.Extra, m.dirs.flags(), flags)
-	return cluster.Start(process, append(env, shortLived, "LD_PRELOAD="+w.preload, "KVORUM_TROUBLE="+m.troubleFile(), "KVORUM_BOOT_ID="+m.bootIDFile())...)
+	env = slices.Concat(env, []string{shortLived, "LD_PRELOAD=" + w.preload, "KVORUM_TROUBLE=" + m.troubleFile(), "KVORUM_BOOT_ID=" + m.bootIDFile()})
+	return func(process *local.Member) error { return cluster.Start(process, env...) }, w.choose(m)
 }
 
 // choose alternates between the two programs at each start. One member keeps the older program, so that the cluster never enables a format

@@ -64,8 +64,8 @@ func (w *world) lose(m *member, rng *rand.Rand) error {
 	return errors.Join(err, m.boot())
 }
 
-// breakDisk makes every write fail. The member must exit by itself, because the disk's content is unknown. The disk is then left as after a
-// power cut.
+// breakDisk makes every write fail. The member must exit by itself, because the disk's content is unknown, and so must its restart. The
+// disk is then left as after a power cut.
 func (w *world) breakDisk(f fault, m *member) error {
 	if err := m.disk.fail(); err != nil {
 		return err
@@ -73,6 +73,10 @@ func (w *world) breakDisk(f fault, m *member) error {
 	if _, err := m.AwaitEnd(noticeLimit); err != nil {
 		m.Kill()
 		return fmt.Errorf("%s has a disk that fails, and goes on: %w", m.Name, err)
+	}
+	_, err := m.awaitFailedRestart(backLimit)
+	if m.Kill(); err != nil {
+		return err
 	}
 	if err := m.disk.unmount(); err != nil {
 		return err

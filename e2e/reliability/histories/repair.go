@@ -178,6 +178,7 @@ func (w *world) damageAll(rng *rand.Rand, intact *copies, chosen []*member, most
 		switch rng.Intn(3) {
 		case 0:
 			victims[i].running = true
+			m.damagedWhileRunning.Store(true)
 		case 1:
 			m.Kill()
 		default:

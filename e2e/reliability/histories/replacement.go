@@ -74,6 +74,9 @@ func (w *world) replace(f fault) error {
 	}); err != nil {
 		return err
 	}
+	if err := requireRunning(fresh); err != nil {
+		return err
+	}
 	w.archive(fresh)
 	old := w.take(f)
 	w.mu.Lock()

@@ -41,7 +41,7 @@ func (w *world) live(s settings) error {
 		}
 	}
 	pause, rivals := thinking, holders
-	if s.mistakes { // The many starts need the CPU.
+	if s.mistakes || s.snapshots { // The many starts need the CPU.
 		pause, rivals = 15*thinking, 0
 	}
 	each(s.clients, func(id int, rng *rand.Rand) {
@@ -71,13 +71,16 @@ func (w *world) live(s settings) error {
 	endProbes()
 	probes.Wait()
 	if err == nil && s.old != "" {
-		err = w.upgrade()
+		err = errors.Join(requireRunning(w.all()...), w.upgrade())
 	}
 	if err == nil {
 		err = w.settle()
 	}
 	if err == nil {
 		err = w.proveBackup()
+	}
+	if err == nil {
+		err = requireRunning(w.all()...)
 	}
 	for _, m := range w.all() {
 		m.archive.stop()
@@ -91,6 +94,9 @@ func (w *world) live(s settings) error {
 func (w *world) sufferAll(s settings) error {
 	if s.mistakes {
 		return w.makeMistakes(s)
+	}
+	if s.snapshots {
+		return w.restoreSnapshots(s)
 	}
 	if s.damageOnly {
 		rng := rand.New(rand.NewSource(s.seed))

@@ -94,6 +94,9 @@ func newWorld(s settings) (*world, error) {
 	}
 	flags := []string{"--snapshot-count=" + entriesKept, "--snapshot-catchup-entries=" + entriesKept, "--max-wals=1", "--log-level=info",
 		"--heartbeat-interval=" + heartbeat, "--election-timeout=" + election}
+	if s.snapshots { // The last ones count.
+		flags = append(flags, "--heartbeat-interval="+snapshotHeartbeat, "--election-timeout="+snapshotElection)
+	}
 	if s.old == "" && s.seed%2 == 0 {
 		flags = append(flags, "--batch-lease-expiries")
 	}
