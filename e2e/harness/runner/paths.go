@@ -42,10 +42,11 @@ func furtherRows() []row {
 		{storeCode + "e2e/harness/ e2e/go. e2e/cluster e2e/with-cluster.sh", "differential-3 clientv3 etcdctl"},
 		{storeCode, "upgrade-from-" + lastRelease},
 		{operatorCode + "README.md images/ e2e/kubernetes/", "real-node"},
-		{storageCode + memberCode, "histories histories-snapshots"},
+		{storageCode + memberCode, "histories"},
 		{"pom.xml .mvn/ store/*pom.xml store/native/ store/*/main/resources/META-INF/ store/*/main/resources/application.", "native-analysis"},
 		{"pom.xml store/*pom.xml", "clientv3 differential-3 gateway hostile upgrade-from-" + lastRelease},
 		{"store/raft/ store/mvcc/ store/core/ store/client/ store/migration/ store/member/ store/repository/ operator/core/ operator/engine/", "java-exhaustive"},
+		{storageCode + memberCode, "histories-snapshots"},
 
 		// The suites' own files.
 		{"e2e/compatibility/apps/", "apps pod-dns patroni-through-agent"},

@@ -85,7 +85,7 @@ func newPlan(s settings) plan {
 			{name: "native-analysis", run: "../store/native/analyze", needs: built, requires: []requirement{gcc}, cores: 1},
 			{name: "native-planted", run: "../store/native/analyze --planted", needs: built, after: []string{"native-analysis"}, requires: []requirement{gcc}, cores: 1},
 		}},
-		{"soak", reliability, "a cluster does not grow under months of compressed load", []step{
+		{"soak", extended, "a cluster does not grow under months of compressed load", []step{
 			{name: "soak", run: goTest + `./reliability/soak -server "$SERVER" -seed "$SEED" -rounds ` + pick(s, "20", "200"), needs: builtWithGo, cores: 1, jvm: quick},
 		}},
 		{"histories", reliability, "clients see nothing impossible while several faults overlap", histories(s)},
