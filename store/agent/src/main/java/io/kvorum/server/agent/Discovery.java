@@ -32,6 +32,7 @@ final class Discovery implements MetricSource, AutoCloseable {
   private final List<MetricSource> sources = new ArrayList<>();
   private final Deque<AutoCloseable> parts = new ArrayDeque<>();
   private final List<Runnable> starts = new ArrayList<>();
+  /** It is set before the poller starts and the ports open. */
   private Optional<PodLifecycle> pod = Optional.empty();
 
   private Discovery() {}

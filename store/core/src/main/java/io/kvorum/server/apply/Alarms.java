@@ -17,6 +17,7 @@ import java.util.TreeSet;
  * <p>Alarms are kept and listed by type, then by member id, so that every member lists and stores them alike.
  */
 public final class Alarms implements MachinePart, MetricSource {
+  // Only the Raft thread uses the sorted collections. Other threads read their immutable copies.
   private final TreeMap<Id, AlarmMember> byId = new TreeMap<>();
   private volatile List<AlarmMember> active = List.of();
   private final TreeSet<Long> reserveOnly = new TreeSet<>();

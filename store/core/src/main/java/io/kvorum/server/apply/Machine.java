@@ -93,6 +93,7 @@ public final class Machine implements StateMachine {
   private final RevisionTimes times = new RevisionTimes();
   private List<Outcome> outcomes = new ArrayList<>();
   private long outcomeBytes;
+  /** Only the applying thread uses it. Other threads read the status of the Raft node. */
   private long appliedIndex;
 
   /**

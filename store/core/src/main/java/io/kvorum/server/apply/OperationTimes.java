@@ -32,6 +32,7 @@ public final class OperationTimes {
               Map.entry(RequestKind.DOWNGRADE_SET, "DowngradeInfoSet")));
 
   private final Supplier<Histogram> histograms;
+  /** Only the constructor changes it, so any thread may read it. */
   private final Map<RequestKind, Outcomes> byKind = new EnumMap<>(RequestKind.class);
   private final Map<String, Outcomes> others = new ConcurrentHashMap<>();
 

@@ -54,12 +54,14 @@ public final class AnswerLimits implements ServerInterceptor {
 
   private static final class Answer<Q, R> extends SimpleForwardingServerCall<Q, R> {
     private final OutboundBudget.Connection connection;
+    // The event loop sets these three before it passes the request on, and they do not change afterwards.
     private boolean read;
     private boolean mayBeLarge;
     private boolean returnsValues;
     private volatile boolean refused;
     private boolean ended;
     private OutboundBudget.Held held;
+    /** It is set before the call gets its request. */
     private Runnable onReady;
 
     /** Incomplete while a range waits for buffers. */

@@ -77,7 +77,9 @@ public final class LeaderlessStreams {
   private final class Guarded<Q, R> extends CloseOnceCall<Q, R> {
     private final Queue<Runnable> callbacks = new ConcurrentLinkedQueue<>();
     private final AtomicInteger queued = new AtomicInteger();
+    /** It is set before {@link #opened} shows this stream to other threads. */
     private ServerCall.Listener<Q> listener;
+    /** Only callbacks use it, and {@link #queued} orders them. */
     private boolean ended;
     /** Set before our own closing: gRPC reports that as an ordinary end, perhaps sooner than we do, but for the service it is a cancellation. */
     private volatile boolean cancelled;

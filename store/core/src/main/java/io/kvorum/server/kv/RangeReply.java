@@ -31,6 +31,7 @@ public final class RangeReply implements AutoCloseable {
   private final ReadView view;
   private final boolean piece;
   private final long innerSize;
+  /** Only the constructor changes it. */
   private long pairs;
   private final AtomicInteger holders = new AtomicInteger(1);
 

@@ -41,6 +41,7 @@ public final class Lessor implements LeaseState, MetricSource {
 
   private final LeaseTable leases;
 
+  /** Only the Raft thread uses it. */
   private SortedLeases byId = new SortedLeases();
 
   /** Granted while this member leads, to be taken up by the keeper at its next check. */

@@ -44,7 +44,7 @@ public final class PendingCalls implements WaitingCalls {
   private final LeadershipHistory leadership;
   private final RequestTimes times;
   private volatile boolean closed;
-  /** No waiting call began before this time, so none times out until a request limit later. */
+  /** No waiting call began before this time, so none times out until a request limit later. Only the sweeping thread uses it. */
   private long oldestNanos;
 
   private final LongAdder timedOut = new LongAdder();
@@ -112,7 +112,7 @@ public final class PendingCalls implements WaitingCalls {
     return leadership.changes();
   }
 
-  /** Calls that wait at present; looks at all slots. */
+  /** Calls that wait at present; looks at all slots. The plain reads may be stale, and no call is dereferenced. */
   int waiting() {
     int count = 0;
     for (int slot = 0; slot < CAPACITY; slot++) {
@@ -169,7 +169,7 @@ public final class PendingCalls implements WaitingCalls {
     private final Completion<?> completion;
     private final Context caller = Context.current();
 
-    /** Null while it is not known what is asked for. */
+    /** Null while it is not known what is asked for. A sweep may read a stale null, which only leaves the call uncounted. */
     private OperationTimes.Outcomes outcomes;
 
     private Call(long id, long startNanos, Completion<?> completion) {
@@ -194,8 +194,9 @@ public final class PendingCalls implements WaitingCalls {
       if (applied && caller.cancellationCause() != null) {
         timedOut.increment();
       }
-      if (outcomes != null) {
-        outcomes.record(applied, nanoTime.getAsLong() - startNanos);
+      OperationTimes.Outcomes known = outcomes;
+      if (known != null) {
+        known.record(applied, nanoTime.getAsLong() - startNanos);
       }
       return true;
     }

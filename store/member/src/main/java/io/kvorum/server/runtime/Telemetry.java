@@ -27,6 +27,8 @@ import java.util.concurrent.ScheduledExecutorService;
 final class Telemetry implements AutoCloseable {
   private final Optional<Audit> audit;
   private final Optional<Tracing> tracing;
+
+  /** It is filled before the ports open, and only read afterwards. */
   private final List<MetricSource> metrics = new ArrayList<>();
 
   private Telemetry(Optional<Audit> audit, Optional<Tracing> tracing) {

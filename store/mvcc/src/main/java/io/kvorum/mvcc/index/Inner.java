@@ -22,7 +22,7 @@ final class Inner extends Node {
   private final int[] live;
   private final long[] newest;
 
-  /** Of all children. A sum for each child would have to be copied with every batch. */
+  /** Of all children. A sum for each child would have to be copied with every batch. Neither sum changes once a root above this node is published. */
   private long liveBytes;
 
   private long storedBytes;

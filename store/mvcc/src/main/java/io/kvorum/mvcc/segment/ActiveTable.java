@@ -5,6 +5,8 @@ import java.util.Arrays;
 /**
  * The offset table of the segment that is being written. One thread adds; readers on any thread first read the count (volatile, written last), then arrays that
  * hold at least that many positions: an array is replaced by a longer copy and never shrinks.
+ *
+ * <p>The array fields are volatile because a reader may load a copy that is newer than its count. Through a plain field, it could see that copy before its content.
  */
 final class ActiveTable implements OffsetTable {
   private static final int INITIAL = 256;
@@ -17,21 +19,28 @@ final class ActiveTable implements OffsetTable {
   static final int SPAN_MAX = Integer.MAX_VALUE - 8;
 
   private volatile int count;
+
+  /** It is written once, before the count first becomes positive. */
   private long firstMain;
-  private int[] mainDeltas = new int[INITIAL];
-  private int[] subs = new int[INITIAL];
-  private int[] offsets = new int[INITIAL];
-  private int[] lengths = new int[INITIAL];
-  private int[] crcs = new int[INITIAL];
+
+  private volatile int[] mainDeltas = new int[INITIAL];
+  private volatile int[] subs = new int[INITIAL];
+  private volatile int[] offsets = new int[INITIAL];
+  private volatile int[] lengths = new int[INITIAL];
+  private volatile int[] crcs = new int[INITIAL];
 
   /** Null until a record has a lease. */
-  private long[] leases;
+  private volatile long[] leases;
 
   /** Position of the first record at or above first main + index; complete up to the last main unless sparse. */
-  private int[] starts = new int[INITIAL];
+  private volatile int[] starts = new int[INITIAL];
 
+  /** Only the adding thread uses it. */
   private int startCount;
-  private long payloadBytes;
+
+  private volatile long payloadBytes;
+
+  /** It is written before the count of the first record that {@link #starts} lacks, and a reader that sees it earlier only searches longer. */
   private boolean sparse;
 
   /** Whether the revision's distance to the first one can be expressed. */
@@ -60,14 +69,13 @@ final class ActiveTable implements OffsetTable {
     if (leases != null) {
       leases[position] = lease;
     }
-    payloadBytes += length;
+    payloadBytes = payloadBytes + length;
     count = position + 1;
   }
 
   /** Sum of the lengths. */
   long payloadBytes() {
-    // Read first, so that the sum is at least as new as the count.
-    return count == 0 ? 0 : payloadBytes;
+    return payloadBytes;
   }
 
   private void addStarts(int delta, int position) {

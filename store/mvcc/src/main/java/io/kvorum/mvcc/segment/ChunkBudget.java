@@ -2,15 +2,15 @@ package io.kvorum.mvcc.segment;
 
 /**
  * What fits into one segment file, counted by us before each put: Chronicle Map's own gauges are wrong or slow, and a full map throws. The map is built with
- * one internal segment, 16-byte chunks, no tiering and no bloat, so the count is exact to the last chunk. Not thread-safe.
+ * one internal segment, 16-byte chunks, no tiering and no bloat, so the count is exact to the last chunk. One thread at a time takes, and any thread may ask what fits.
  */
 final class ChunkBudget {
   static final int CHUNK_BYTES = 16;
   private static final int KEY_BYTES = 16;
   private final long chunks;
   private final long entries;
-  private long chunksUsed;
-  private long entriesUsed;
+  private volatile long chunksUsed;
+  private volatile long entriesUsed;
 
   ChunkBudget(long chunks, long entries) {
     this.chunks = chunks;
@@ -38,8 +38,8 @@ final class ChunkBudget {
     if (!fits(valueBytes)) {
       throw new IllegalStateException("a record of " + valueBytes + " bytes exceeds the budget: " + chunksUsed + " of " + chunks + " chunks used");
     }
-    chunksUsed += chunksOf(valueBytes);
-    entriesUsed++;
+    chunksUsed = chunksUsed + chunksOf(valueBytes);
+    entriesUsed = entriesUsed + 1;
   }
 
   long chunksUsed() {

@@ -84,8 +84,10 @@ public final class SegmentedRevisionLog implements RevisionLog {
   /** Guards the rest: a rewrite of everything may cut the active segment from its own thread. Uncontended otherwise. */
   private final Object appending = new Object();
 
+  // takesSmallWrites reads these two without the lock.
   private volatile ActiveSegment active;
-  private long lastMain = Long.MIN_VALUE;
+  private volatile long lastMain = Long.MIN_VALUE;
+
   private int lastSub;
   private long forcedBytes;
   private long unsealedRecords;

@@ -64,6 +64,7 @@ public final class VersionedStore implements MvccStore {
   private volatile StoreObserver observer = StoreObserver.NONE;
 
   private KeyIndex index;
+  /** It is set by opening or installing, and only the thread that does so or applies reads it. */
   private Checkpoint checkpoint;
   private LeasedKeys leased;
   private long revision;

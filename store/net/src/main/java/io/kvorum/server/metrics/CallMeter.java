@@ -24,6 +24,7 @@ public final class CallMeter extends ServerStreamTracer.Factory implements Metri
   /** Of methods that do not exist: those calls are not counted, as in etcd. */
   private static final ServerStreamTracer NOT_COUNTED = new ServerStreamTracer() {};
 
+  /** Only the constructor changes it, so any thread may read it. */
   private final Map<String, Method> methods = new HashMap<>();
   private final LongAdder receivedBytes = new LongAdder();
   private final LongAdder sentBytes = new LongAdder();

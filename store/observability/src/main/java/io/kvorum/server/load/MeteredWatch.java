@@ -14,7 +14,7 @@ final class MeteredWatch implements WatchClient {
   private final LoadInterceptor load;
   private final MeteredCall<?, ?> call;
 
-  // Most streams have one watcher.
+  // Most streams have one watcher. Only the watch thread uses these two.
   private byte[] lastKey;
   private RowKey lastRow;
 

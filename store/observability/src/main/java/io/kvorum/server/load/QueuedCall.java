@@ -61,7 +61,9 @@ final class QueuedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements
   private boolean leavesLoop;
 
   private int operations;
-  private long costBytes;
+
+  /** One thread at a time adds to it, but a cancellation reads it on the event loop. */
+  private volatile long costBytes;
   private volatile boolean hasTurn;
   private volatile boolean ended;
   private volatile boolean served;
@@ -130,7 +132,7 @@ final class QueuedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements
     costBytes = call.requestBytes();
     if (request instanceof TxnRequest txn) {
       operations = TxnKind.operations(txn);
-      costBytes += visitsKeys ? operations * VISITED_KEY_BYTES : 0;
+      costBytes = costBytes + (visitsKeys ? operations * VISITED_KEY_BYTES : 0);
     }
   }
 
@@ -258,8 +260,8 @@ final class QueuedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements
 
   @Override
   public void sendMessage(R response) {
-    costBytes += RequestSummary.bytes(response);
-    costBytes += visitsKeys ? RequestSummary.count(response) * VISITED_KEY_BYTES : 0;
+    long visitedBytes = visitsKeys ? RequestSummary.count(response) * VISITED_KEY_BYTES : 0;
+    costBytes = costBytes + RequestSummary.bytes(response) + visitedBytes;
     super.sendMessage(response);
     // The first pieces of a stream are small, and share one turn.
     if (!call.method().unary() && costBytes >= FairQueue.LARGE_BYTES && admission.hasFairShares()) {

@@ -11,6 +11,8 @@ public final class MappedTable {
   private final MemorySegment file;
   private final long offset;
   private final long length;
+
+  /** Threads share it without synchronization, because a stale value only repeats the check. */
   private int seenPeriod;
 
   public MappedTable(MemorySegment file, long offset, long length) {
