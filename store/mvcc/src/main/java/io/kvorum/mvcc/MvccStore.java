@@ -100,6 +100,11 @@ public interface MvccStore extends AutoCloseable {
   /** Waits for the first segment file, and throws if anything but a full disk has prevented it. */
   default void requireWritable() throws IOException {}
 
+  /** Whether each write above the floor has its records here. A copy of only some keys has gaps. */
+  default boolean hasEveryRevision() {
+    return true;
+  }
+
   /** Whether a few records fit even on a full disk, because a file for them is allocated already. Any thread. */
   default boolean takesSmallWrites() {
     return canAllocate();

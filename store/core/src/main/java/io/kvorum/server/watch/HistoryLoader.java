@@ -46,11 +46,11 @@ record HistoryLoader(MvccStore store, WatchBounds bounds, Executor readers, Exec
   /** Returns the last revision that it has read. It uses only the final fields of the watchers. */
   private long read(long from, List<Watcher> watchers) {
     try (ReadView view = store.view()) {
-      long to = HistorySlice.read(view, from, 0, bounds, false).lastRevision();
+      long to = HistorySlice.read(store, view, from, 0, bounds, false).lastRevision();
       readEach(view, from, to, change -> change);
       List<Watcher> withPrevious = watchers.stream().filter(w -> w.options.previous()).toList();
       if (!withPrevious.isEmpty()) {
-        to = HistorySlice.read(view, from, to, bounds, true).lastRevision();
+        to = HistorySlice.read(store, view, from, to, bounds, true).lastRevision();
         readEach(view, from, to, change -> previousFor(withPrevious, view, change));
       }
       return to;

@@ -131,9 +131,11 @@ final class HistoryReader {
       loader.load(from, waitingFor(watchers, from, Math.min(from + bounds.sliceRevisions(), recent)));
       return;
     }
-    HistorySlice slice = HistorySlice.read(view, from, loadedTo, bounds, withPrevious);
+    HistorySlice slice = HistorySlice.read(core.store(), view, from, loadedTo, bounds, withPrevious);
     long to = slice.lastRevision();
-    if (slice.lastUncached() > 0) {
+    if (slice.isHole()) {
+      core.cancelAtHole(waitingFor(watchers, from, to), from, to);
+    } else if (slice.lastUncached() > 0) {
       loader.load(from, waitingFor(watchers, from, slice.lastUncached()));
     } else if (slice.isLarge()) {
       List<Watcher> waiting = waitingFor(watchers, from, to);

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Delivers revisions that are too large for the heap, such as the deletion of a million keys. Each
@@ -60,6 +61,8 @@ final class LargeRevisions {
   void divide(ReadView view, long main, List<Watcher> watchers) {
     WatcherIndex index = new WatcherIndex();
     watchers.forEach(index::add);
+    HoleDetector holes = new HoleDetector(core.store(), view, main);
+    AtomicBoolean incomplete = new AtomicBoolean();
     try {
       view.changes(
           main,
@@ -69,7 +72,8 @@ final class LargeRevisions {
               return false;
             }
             index.match(record.key(), bag -> extend(bag, record));
-            return true;
+            incomplete.set(holes.holeBefore(record) > 0);
+            return !incomplete.get();
           });
     } catch (UncheckedIOException e) {
       // A part that ends at a damaged record would be sent as if it were the whole revision.
@@ -77,6 +81,10 @@ final class LargeRevisions {
       throw e;
     } finally {
       watchers.forEach(index::remove);
+    }
+    if (incomplete.get()) {
+      core.cancelAtHole(watchers, main, main);
+      return;
     }
     for (Watcher watcher : watchers) {
       if (watcher.part == null) {

@@ -26,8 +26,9 @@ import java.util.function.LongSupplier;
  *   <li>A watcher that is BEHIND, or was created in the past, reads history in slices (see {@link HistoryReader}) whenever its stream keeps up, and enters the
  *       index once its {@code next} is above {@code revision}. Batches that arrive later and were read as history already are below {@code next}: no gap, no
  *       duplicate.
- *   <li>A batch that does not join on to {@code revision} (the hub dropped one for lack of room, or a snapshot was installed) sends every synced watcher to history.
- *   <li>A watcher that is BEHIND below the compacted floor is cancelled with the floor; its id stays taken until the client cancels it.
+ *   <li>A batch that does not join on to {@code revision} (the hub dropped one for lack of room, or a snapshot was installed), or lacks a revision, sends every synced watcher to history.
+ *   <li>A watcher that is BEHIND below the compacted floor is cancelled with the floor; its id stays taken until the client cancels it. So is one that meets a hole in the
+ *       history ({@link HoleDetector}), with the revision after the hole.
  * </ol>
  */
 final class WatchCore {
@@ -256,6 +257,10 @@ final class WatchCore {
     if (newest <= revision) {
       return;
     }
+    if (store.hasEveryRevision() && revisionsIn(changes) < newest - previous) {
+      lost(newest);
+      return;
+    }
     if (previous > revision) {
       lost(previous);
     }
@@ -273,6 +278,14 @@ final class WatchCore {
       }
     }
     revision = newest;
+  }
+
+  private static int revisionsIn(List<Change> changes) {
+    int count = 0;
+    for (Change change : changes) {
+      count += change.sub() == 0 ? 1 : 0;
+    }
+    return count;
   }
 
   private void deliver(long main, List<Change> changes, LazyView view) {
@@ -468,6 +481,16 @@ final class WatchCore {
   void cancelTooLarge(Watcher watcher, String reason) {
     LOG.log(System.Logger.Level.WARNING, "cancelled a watcher: " + reason);
     cancelAsCompacted(watcher, watcher.next + 1, reason);
+  }
+
+  /**
+   * Cancels watchers whose next records are missing. A compaction makes clients list the keys again. After any other error they would resume before the hole, which
+   * other members may have too.
+   */
+  void cancelAtHole(List<Watcher> watchers, long from, long to) {
+    String reason = "this member's history lacks records between revisions " + from + " and " + to + "; list the keys again, and watch from a later revision";
+    LOG.log(System.Logger.Level.ERROR, "cancelled watchers: " + reason + "; if this repeats, compare the members with etcdctl endpoint hashkv");
+    watchers.forEach(watcher -> cancelAsCompacted(watcher, to + 1, reason));
   }
 
   /** Cancels a watcher with a reason, and with the revision at which its client may watch again. */

@@ -108,6 +108,11 @@ final class CopyStore implements MvccStore {
   }
 
   @Override
+  public boolean hasEveryRevision() {
+    return false;
+  }
+
+  @Override
   public boolean spaceLow() {
     return false;
   }
