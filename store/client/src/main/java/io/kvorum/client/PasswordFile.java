@@ -39,7 +39,9 @@ public final class PasswordFile implements Credentials.Password {
 
   private synchronized String text() throws IOException {
     if (lastText == null || Files.isRegularFile(file) || !Files.exists(file)) {
-      lastText = BomDecoder.decode(LimitedInput.read(file, LimitedInput.TEXT_BYTES_MAX));
+      String text = BomDecoder.decode(LimitedInput.read(file, LimitedInput.TEXT_BYTES_MAX));
+      // A file is empty while it is rewritten, and no login can succeed without a password.
+      lastText = text.isEmpty() && lastText != null ? lastText : text;
     }
     if (lastText.indexOf('\uFFFD') >= 0) {
       throw refusal("the file is not UTF-8 text; save it as UTF-8");

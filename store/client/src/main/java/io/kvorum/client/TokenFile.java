@@ -13,8 +13,17 @@ public final class TokenFile {
 
   /** Returns all tokens of such a file. Its comments may have any encoding. */
   public static Stream<String> tokens(Path file) throws IOException {
-    return BomDecoder.decode(LimitedInput.read(file, LimitedInput.TEXT_BYTES_MAX))
-        .lines()
+    return tokensIn(text(file));
+  }
+
+  /** Returns the decoded content of such a file. */
+  public static String text(Path file) throws IOException {
+    return BomDecoder.decode(LimitedInput.read(file, LimitedInput.TEXT_BYTES_MAX));
+  }
+
+  /** Returns all tokens in the content of such a file. */
+  public static Stream<String> tokensIn(String text) {
+    return text.lines()
         .map(line -> COMMENT.matcher(line.strip()).replaceFirst("").strip())
         .filter(line -> !line.isEmpty());
   }

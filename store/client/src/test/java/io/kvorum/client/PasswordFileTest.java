@@ -21,4 +21,15 @@ class PasswordFileTest {
     assertThat(password.read()).isEqualTo("other");
     assertThat(password.alternatives()).containsExactly("other ", "other \r\n");
   }
+
+  @Test
+  void thePasswordStaysWhileItsFileIsEmpty(@TempDir Path directory) throws IOException {
+    Path file = Files.writeString(directory.resolve("password"), "old\n");
+    PasswordFile password = new PasswordFile(file);
+    assertThat(password.read()).isEqualTo("old");
+    Files.writeString(file, "");
+    assertThat(password.read()).isEqualTo("old");
+    Files.writeString(file, "new\n");
+    assertThat(password.read()).isEqualTo("new");
+  }
 }

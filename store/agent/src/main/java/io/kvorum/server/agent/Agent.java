@@ -65,7 +65,7 @@ import java.util.random.RandomGenerator;
  */
 final class Agent implements AutoCloseable {
   private static final Log LOG = Log.of(Agent.class);
-  private static final long LOOK_SECONDS = 1;
+  private static final long LOOK_MILLIS = 500;
   private static final Path PROC_NET = Path.of("/proc/net");
 
   private static final int TIMER_THREADS = 2;
@@ -144,7 +144,7 @@ final class Agent implements AutoCloseable {
     }
     LocalTokens tokens = local.tokenFile() == null ? null : new LocalTokens(local.tokenFile());
     if (tokens != null) {
-      timer.scheduleWithFixedDelay(tokens::look, LOOK_SECONDS, LOOK_SECONDS, TimeUnit.SECONDS);
+      timer.scheduleWithFixedDelay(tokens::look, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
     }
     upstream = Upstream.open(settings.upstream(), loops, timer, System::nanoTime, random);
     budgeted = ClientInterceptors.intercept(upstream.channel(), new UpstreamBudget(settings.upstream().answerBytesMax() / 2));

@@ -2,6 +2,7 @@ package io.kvorum.server.agent;
 
 import io.kvorum.client.TokenFile;
 import io.kvorum.server.base.Digests;
+import io.kvorum.server.base.FileIdentity;
 import io.kvorum.server.logging.Log;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -12,8 +13,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The tokens of local callers: the lines of a file, any of which lets in, so that one can be replaced without a gap. The file is looked at every second; calls that came
- * with a token which is no longer in it are ended. A file that cannot be read leaves the former tokens in force; an empty one lets nobody in.
+ * The tokens of local callers: the lines of a file, any of which lets in, so that one can be replaced without a gap. The file is looked at twice a second; calls that came
+ * with a token which is no longer in it are ended. A file that cannot be read or is half-written leaves the former tokens in force; one without tokens lets nobody in.
  */
 final class LocalTokens {
   private static final Log LOG = Log.of(LocalTokens.class);
@@ -21,6 +22,10 @@ final class LocalTokens {
   private final Path file;
   private final Map<Runnable, byte[]> calls = new ConcurrentHashMap<>();
   private volatile List<byte[]> digests;
+
+  // After the constructor, only the thread that looks uses the remaining fields.
+  private Version inUse;
+  private Version seen;
   private boolean complained;
   private int unreadable;
 
@@ -29,17 +34,35 @@ final class LocalTokens {
    */
   LocalTokens(Path file) throws IOException {
     this.file = file;
-    this.digests = read();
+    take(read());
   }
 
-  private List<byte[]> read() throws IOException {
-    List<String> all = TokenFile.tokens(file).toList();
+  private record Version(FileIdentity identity, String text) {
+    /** A cut between two lines is how a token is removed, so it is no evidence. */
+    boolean isCutFrom(Version whole) {
+      String removed = whole.text.startsWith(text) ? whole.text.substring(text.length()) : "";
+      return identity.equals(whole.identity) && !text.endsWith("\n") && !removed.isBlank() && (text.isEmpty() || !removed.matches("(?s)\\R.*"));
+    }
+
+    @Override
+    public String toString() {
+      return identity.toString();
+    }
+  }
+
+  private Version read() throws IOException {
+    return new Version(FileIdentity.of(file), TokenFile.text(file));
+  }
+
+  private void take(Version version) {
+    inUse = version;
+    List<String> all = TokenFile.tokensIn(version.text).toList();
     List<String> readable = all.stream().filter(token -> token.indexOf('\uFFFD') < 0 && token.indexOf(0) < 0).toList();
     if (all.size() - readable.size() > unreadable) {
       LOG.warn("ignoring local tokens that are not UTF-8 text; save the file as UTF-8", "file", file.toString());
     }
     unreadable = all.size() - readable.size();
-    return readable.stream().map(LocalTokens::digest).toList();
+    digests = readable.stream().map(LocalTokens::digest).toList();
   }
 
   private static byte[] digest(String token) {
@@ -49,7 +72,15 @@ final class LocalTokens {
   /** Looks at the file. */
   void look() {
     try {
-      digests = read();
+      Version before = seen;
+      seen = read();
+      if (seen.isCutFrom(inUse)) {
+        throw new IOException("the file looks half-written; write it in full, or leave a comment in it to remove all tokens");
+      }
+      // A writer may be between two lines, so a change must be there at two looks.
+      if (seen.equals(before)) {
+        take(seen);
+      }
       complained = false;
     } catch (IOException e) {
       if (!complained) {

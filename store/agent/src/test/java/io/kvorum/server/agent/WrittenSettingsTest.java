@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -30,8 +31,43 @@ class WrittenSettingsTest {
     Path file = Files.writeString(directory.resolve("tokens"), "old");
     LocalTokens tokens = new LocalTokens(file);
     Files.writeString(file, "# für alle\nnew\nü\n", StandardCharsets.ISO_8859_1);
-    tokens.look();
+    lookTwice(tokens);
     assertThat(Stream.of("old", "new", "\uFFFD").filter(tokens::isValid)).containsExactly("new");
+  }
+
+  @Test
+  void aHalfWrittenTokenFileChangesNothing(@TempDir Path temp) throws IOException {
+    Path file = Files.writeString(temp.resolve("tokens"), "first\nsecond\n");
+    LocalTokens tokens = new LocalTokens(file);
+    for (String cut : List.of("", "f", "first\ns")) {
+      Files.writeString(file, cut);
+      lookTwice(tokens);
+      assertThat(Stream.of("f", "first", "s", "second").filter(tokens::isValid))
+          .containsExactly("first", "second");
+    }
+    Files.writeString(file, "first\n");
+    tokens.look();
+    assertThat(tokens.isValid("second")).isTrue();
+    tokens.look();
+    assertThat(tokens.isValid("second")).isFalse();
+  }
+
+  @Test
+  void aCommentOrAnEmptyReplacementRemovesAllTokens(@TempDir Path temp) throws IOException {
+    Path file = Files.writeString(temp.resolve("tokens"), "first\n");
+    LocalTokens commented = new LocalTokens(file);
+    LocalTokens replaced = new LocalTokens(file);
+    Files.writeString(file, "# none\n");
+    lookTwice(commented);
+    assertThat(commented.isValid("first")).isFalse();
+    Files.move(Files.createFile(temp.resolve("next")), file, StandardCopyOption.ATOMIC_MOVE);
+    lookTwice(replaced);
+    assertThat(replaced.isValid("first")).isFalse();
+  }
+
+  private static void lookTwice(LocalTokens tokens) {
+    tokens.look();
+    tokens.look();
   }
 
   @Test

@@ -35,6 +35,8 @@ public final class PemFile {
           "(?m)(?:^|\\G)[\\h\"'\\uFEFF]*+-----BEGIN ([A-Z0-9 ]++)-----(?>((?s:.*?))-----)END"
               + " \\1-----");
 
+  private static final Pattern OPEN_BLOCK =
+      Pattern.compile("(?m)^\\h*+(?:-----BEGIN |(?:-{1,5}|-----B[EGIN]{0,4})\\z)");
   private static final Pattern HEADERS_AND_SPACE = Pattern.compile("(?md)^[^:\\n]*+:.*+|\\s++");
   private static final String CERTIFICATE = "CERTIFICATE";
   private static final String PRIVATE_KEY = "PRIVATE KEY";
@@ -54,6 +56,7 @@ public final class PemFile {
   private final String name;
   private final byte[] content;
   private final List<Block> blocks = new ArrayList<>();
+  private final boolean cutOff;
 
   /**
    * Splits a file into its blocks.
@@ -63,10 +66,19 @@ public final class PemFile {
   public PemFile(String name, byte[] content) {
     this.name = name;
     this.content = content;
-    Matcher found = BLOCK.matcher(new String(content, encoding(content)));
+    String text = new String(content, encoding(content));
+    Matcher found = BLOCK.matcher(text);
+    int end = 0;
     while (found.find()) {
       blocks.add(new Block(found.group(1), found.group(2)));
+      end = found.end();
     }
+    cutOff = !isDer() && OPEN_BLOCK.matcher(text.substring(end)).find();
+  }
+
+  /** Whether a block begins after the last complete one, as in a file that is half-written. */
+  public boolean isCutOff() {
+    return cutOff;
   }
 
   /** Returns one block in PEM form. */

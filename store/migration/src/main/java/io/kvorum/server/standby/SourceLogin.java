@@ -8,6 +8,7 @@ import io.kvorum.client.PasswordFile;
 import io.kvorum.server.config.StandbyConfig;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.HexFormat;
@@ -30,6 +31,11 @@ final class SourceLogin {
 
   private final long clusterId;
   private volatile List<String> tokens = List.of();
+  private Optional<Path> loadedPath = Optional.empty();
+
+  /** It is kept, because it remembers the password while its file is rewritten. */
+  private Optional<PasswordFile> file = Optional.empty();
+
   private long second;
   private int failures;
 
@@ -37,11 +43,14 @@ final class SourceLogin {
     this.clusterId = clusterId;
   }
 
-  /** Reads the password file again. It blocks. */
+  /** Reads the password file again. It blocks, and only one thread at a time may call it. */
   void load(StandbyConfig settings) {
     // Reading a pipe would take the password from the connection to the source.
-    Optional<PasswordFile> file =
-        settings.passwordFile().filter(Files::isRegularFile).map(PasswordFile::new);
+    Optional<Path> path = settings.passwordFile().filter(Files::isRegularFile);
+    if (!path.equals(loadedPath)) {
+      loadedPath = path;
+      file = path.map(PasswordFile::new);
+    }
     try {
       tokens =
           file.isEmpty()

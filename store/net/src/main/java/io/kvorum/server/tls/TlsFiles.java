@@ -60,9 +60,12 @@ public final class TlsFiles {
   /**
    * Reads all files as a start would, without taking them.
    *
-   * @throws TlsException with the reason that would refuse a start
+   * @throws TlsException with the reason that would refuse a start, or if one is half-written
    */
-  public void verify() throws TlsException {
+  public synchronized void verify() throws TlsException {
+    for (WatchedFile file : all) {
+      pending |= file.look();
+    }
     TlsMaterial material = open(settings).current;
     if (material.own() != null) {
       Contexts.server(settings, material, new SessionExpiry(), List.of(Contexts.HTTP2));

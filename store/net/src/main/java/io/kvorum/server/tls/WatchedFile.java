@@ -37,7 +37,7 @@ final class WatchedFile {
    * Looks, and reads if need be.
    *
    * @return whether the content differs from what was there at the look before
-   * @throws TlsException when it cannot be read
+   * @throws TlsException when it cannot be read, or has changed to something half-written
    */
   boolean look() throws TlsException {
     try {
@@ -47,6 +47,10 @@ final class WatchedFile {
       }
       byte[] read = LimitedInput.read(path, LimitedInput.PEM_BYTES_MAX);
       boolean changed = !Arrays.equals(read, content);
+      // A start skips such a block, as etcd does. Here it would drop a CA, an intermediate certificate or a revocation list that is in use.
+      if (changed && content != null && new PemFile(name(), read).isCutOff()) {
+        throw new TlsException(path + " looks half-written, because its last PEM block has no end; write the whole file");
+      }
       content = read;
       stamp = now;
       return changed;

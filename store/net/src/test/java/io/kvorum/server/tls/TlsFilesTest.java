@@ -238,4 +238,25 @@ class TlsFilesTest {
         .isEqualTo("x509: cannot validate certificate for 127.0.0.1 because it doesn't contain any IP SANs; it is valid for localhost");
     assertThat(SubjectNames.of(authority.issue("cn", "a.example", "10.0.0.1").certificate()).refusal("b.example")).isEqualTo("x509: certificate is valid for a.example, not b.example");
   }
+
+  @Test
+  void a_bundle_or_a_chain_that_ends_within_a_block_changes_nothing() throws TlsException {
+    Authority.Issued own = writeAll();
+    String second = Authority.pem(new Authority("other").certificate).strip();
+    for (String name : List.of("ca", "cert")) {
+      String first = Authority.pem(name.equals("ca") ? authority.certificate : own.certificate());
+      Authority.write(file(name), first + second);
+      TlsFiles files = TlsFiles.open(settings());
+      TlsMaterial whole = files.look();
+      for (int length = 1; length < second.length(); length++) {
+        Authority.write(file(name), first + second.substring(0, length));
+        assertThat(files.look()).as("%s cut at %d", name, length).isSameAs(whole);
+      }
+      assertThatThrownBy(files::verify).hasMessageContaining(file(name) + " looks half-written");
+      Authority.write(file(name), "");
+      assertThat(files.look()).isSameAs(whole);
+      Authority.write(file(name), first);
+      assertThat(files.look()).isNotSameAs(whole);
+    }
+  }
 }

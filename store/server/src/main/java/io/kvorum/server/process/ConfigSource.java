@@ -1,9 +1,11 @@
 package io.kvorum.server.process;
 
+import io.kvorum.server.base.FileIdentity;
 import io.kvorum.server.base.TextFile;
 import io.kvorum.server.config.ConfigParser;
 import io.kvorum.server.config.CurrentConfig;
 import io.kvorum.server.config.FlagTable;
+import io.kvorum.server.config.Options;
 import io.kvorum.server.config.Parsed;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
@@ -11,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -41,11 +44,55 @@ final class ConfigSource implements ConfigParser.FileReader {
   static Optional<CurrentConfig> open(List<String> arguments) {
     boolean isPiped = !arguments.isEmpty() && arguments.getFirst().equals(PIPED);
     List<String> flags = arguments.subList(isPiped ? 2 : 0, arguments.size());
-    ConfigParser.FileReader first = isPiped ? _ -> arguments.get(1) : TextFile::read;
-    ConfigParser.FileReader again = isPiped ? ConfigSource::refuse : TextFile::read;
-    return parse(first, flags) instanceof Parsed.Serve serve
-        ? Optional.of(new CurrentConfig(serve.config(), () -> parse(again, flags)))
+    Reloads reloads = new Reloads(flags);
+    return (isPiped ? parse(_ -> arguments.get(1), flags) : reloads.get())
+            instanceof Parsed.Serve serve
+        ? Optional.of(
+            new CurrentConfig(
+                serve.config(), isPiped ? () -> parse(ConfigSource::refuse, flags) : reloads))
         : Optional.empty();
+  }
+
+  /** Parses the file at each call, and refuses one that looks half-written. */
+  private static final class Reloads implements Supplier<Parsed> {
+    private record Accepted(ConfigText text, Options options) {}
+
+    private final List<String> flags;
+    private Optional<ConfigText> read = Optional.empty();
+    private Optional<Accepted> accepted = Optional.empty();
+
+    Reloads(List<String> flags) {
+      this.flags = flags;
+    }
+
+    @Override
+    public synchronized Parsed get() {
+      Parsed parsed = parse(this::read, flags);
+      if (parsed instanceof Parsed.Serve serve && read.isPresent()) {
+        Accepted next = new Accepted(read.get(), serve.config().options());
+        Optional<String> evidence =
+            accepted.flatMap(
+                last -> next.text.whyIncomplete(last.text, last.options.changesTo(next.options)));
+        if (evidence.isPresent()) {
+          throw new IllegalArgumentException(
+              "the configuration file "
+                  + next.text.identity().realPath()
+                  + " looks half-written, because "
+                  + evidence.get()
+                  + "; reload when it is complete, or, if it is, add a last line with three dots"
+                  + " (...)");
+        }
+        accepted = Optional.of(next);
+      }
+      return parsed;
+    }
+
+    private String read(Path file) throws IOException {
+      // In this order, a replacement in between cannot make the earlier file look replaced.
+      FileIdentity identity = FileIdentity.of(file);
+      read = Optional.of(new ConfigText(TextFile.read(file), identity));
+      return read.get().text();
+    }
   }
 
   private static Parsed parse(ConfigParser.FileReader reader, List<String> flags) {
