@@ -1,4 +1,4 @@
-// Package space tests members on small volumes that become full. It mounts tmpfs volumes, so it needs root.
+// Package space tests members on small volumes that become full, and with little memory. It mounts tmpfs volumes and creates a cgroup, so it needs root.
 //
 //	go test ./reliability/space -server PROGRAM -old PROGRAM
 package space

@@ -104,15 +104,16 @@ public final class Machine implements StateMachine {
    * @param listeners told of every batch, in this order
    */
   public Machine(Parts parts, WaitingCalls calls, List<ChangeListener> listeners) {
-    this(parts, calls, listeners, new ApplyMeter(Duration.ofDays(1)));
+    this(parts, calls, listeners, new ApplyMeter(Duration.ofDays(1)), ResponseBudget.ofProcess());
   }
 
   /**
    * As the other constructor.
    *
    * @param meter counts what is applied
+   * @param responses bounds the response to a write
    */
-  public Machine(Parts parts, WaitingCalls calls, List<ChangeListener> listeners, ApplyMeter meter) {
+  public Machine(Parts parts, WaitingCalls calls, List<ChangeListener> listeners, ApplyMeter meter, ResponseBudget responses) {
     this.meter = meter;
     this.parts = parts;
     this.calls = calls;
@@ -123,7 +124,7 @@ public final class Machine implements StateMachine {
     this.dispatch =
         new Dispatch(
             List.of(new AlarmGate(parts.alarms()), new AuthGate(parts.auth(), parts.leases()), new StandbyGate(parts.standby())),
-            new KeyApplier(writes, parts.leases(), quotas, meter, ResponseBudget.ofProcess()),
+            new KeyApplier(writes, parts.leases(), quotas, meter, responses),
             new LeaseApplier(writes, parts.leases(), meter, this.listeners),
             quotas,
             parts.alarms(),

@@ -32,8 +32,10 @@ public final class OperationTimes {
               Map.entry(RequestKind.DOWNGRADE_SET, "DowngradeInfoSet")));
 
   private final Supplier<Histogram> histograms;
+
   /** Only the constructor changes it, so any thread may read it. */
   private final Map<RequestKind, Outcomes> byKind = new EnumMap<>(RequestKind.class);
+
   private final Map<String, Outcomes> others = new ConcurrentHashMap<>();
 
   /** The latencies of one operation, split into successes and failures. */

@@ -12,19 +12,30 @@ public final class ResponseBudget {
   /** A response may take this much without touching the shared counter. */
   private static final long UNCOUNTED_BYTES = 64 << 10;
 
+  /** A response of this size, such as one large value, needs only that there is no other. */
+  private static final long GUARANTEED_BYTES = 4 << 20;
+
   private final long totalBytes;
   private final AtomicLong reservedBytes = new AtomicLong();
   private final LongSupplier availableBytes;
+  private final LongSupplier besideDataBytes;
+  private final HeapBudget heap;
 
   public ResponseBudget(long totalBytes) {
-    this.totalBytes = totalBytes;
-    this.availableBytes = () -> totalBytes;
+    this(totalBytes, new HeapBudget(Long.MAX_VALUE));
   }
 
-  /** Creates a budget that shrinks while the heap is in other use, except for a single response. */
+  /** Creates a budget for reads, which shrinks while the heap is in other use. */
   public ResponseBudget(long totalBytes, HeapBudget heap) {
+    this(totalBytes, heap, false);
+  }
+
+  private ResponseBudget(long totalBytes, HeapBudget heap, boolean forWrites) {
     this.totalBytes = totalBytes;
-    this.availableBytes = heap.limit(() -> totalBytes, reservedBytes::get, 1);
+    this.heap = heap;
+    LongSupplier besideLoad = heap.limit(() -> totalBytes, reservedBytes::get, 1);
+    this.availableBytes = forWrites ? this::writeBytesMax : besideLoad;
+    this.besideDataBytes = forWrites ? heap::writeBytesMax : heap::besideDataBytes;
   }
 
   /** Returns a budget of this JVM's heap share for responses. */
@@ -32,8 +43,18 @@ public final class ResponseBudget {
     return new ResponseBudget(MemoryShares.ofProcess().responseHeapBytes());
   }
 
-  public long totalBytes() {
-    return totalBytes;
+  /** Returns the budget of the applying thread, which shrinks only as the data grows. */
+  public static ResponseBudget forWrites(HeapBudget heap) {
+    return new ResponseBudget(MemoryShares.ofProcess().responseHeapBytes(), heap, true);
+  }
+
+  /** Returns the limit of {@link #forWrites} on the same heap. */
+  public long writeBytesMax() {
+    return limitBytes(heap.writeBytesMax());
+  }
+
+  private long limitBytes(long besideData) {
+    return Math.min(totalBytes, Math.max(GUARANTEED_BYTES, besideData));
   }
 
   /** Returns an empty reservation for one response. */
@@ -56,12 +77,16 @@ public final class ResponseBudget {
      */
     public void add(long moreBytes) {
       long wanted = bytes + moreBytes;
-      if (wanted > totalBytes) {
-        throw new ResponseTooLargeException(MemoryErrors.tooLarge(totalBytes));
+      long limitBytes = limitBytes(wanted > GUARANTEED_BYTES ? besideDataBytes.getAsLong() : 0);
+      if (wanted > limitBytes) {
+        throw new ResponseTooLargeException(MemoryErrors.tooLarge(limitBytes));
       }
       if (wanted > UNCOUNTED_BYTES) {
         long uncounted = wanted - countedBytes;
-        if (reservedBytes.addAndGet(uncounted) > Math.max(wanted, availableBytes.getAsLong())) {
+        long sharedBytes = availableBytes.getAsLong();
+        // A single response may also take the quarter that a kind of load leaves to the others.
+        long aloneBytes = Math.min(wanted, Math.max(GUARANTEED_BYTES, sharedBytes / 3 * 4));
+        if (reservedBytes.addAndGet(uncounted) > Math.max(aloneBytes, sharedBytes)) {
           reservedBytes.addAndGet(-uncounted);
           throw new ResponseTooLargeException(EtcdError.TOO_MANY_REQUESTS.status());
         }

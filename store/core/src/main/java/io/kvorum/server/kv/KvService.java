@@ -309,7 +309,7 @@ public final class KvService {
     boolean large = WriteResponseCheck.isNeeded(write);
     if ((large || WriteResponseCheck.readsValues(write)) && access.readTxn(caller, write) == null) {
       try (ReadView view = store.view()) {
-        WriteResponseCheck.run(new ViewReader(view, onDisk), write, large ? responses.totalBytes() : Long.MAX_VALUE, responses);
+        WriteResponseCheck.run(new ViewReader(view, onDisk), write, large ? responses.writeBytesMax() : Long.MAX_VALUE, responses);
       } catch (NotInMemoryException cold) {
         disk.execute(observer, () -> prepare(caller, write, observer, propose, true));
         return;

@@ -40,7 +40,7 @@ final class CallSink implements WatchSink {
   @Override
   public boolean canSend(long bytes, long events) {
     return connection == null
-        ? MemoryShares.decodedBytes(bytes, events) <= Math.min(Integer.MAX_VALUE, memory.shares().responseHeapBytes())
+        ? MemoryShares.decodedBytes(bytes, events) <= Math.min(Integer.MAX_VALUE, Math.min(memory.shares().responseHeapBytes(), memory.ledger().heap().besideDataBytes()))
         : bytes <= connection.responseBytesMax();
   }
 

@@ -3,6 +3,7 @@ package io.kvorum.server.watch;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.Record;
+import io.kvorum.server.share.HeapBudget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -10,6 +11,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 
 /** Pauses watchers while other threads read their next slice of history into the page cache. */
@@ -19,17 +21,33 @@ record HistoryLoader(MvccStore store, WatchBounds bounds, Executor readers, Exec
   private static final long IDLE_SECONDS = 5;
   private static final int PREFETCH_RECORDS_MAX = 256;
 
+  /** A running load holds a slice of up to 4,096 records, without their values. */
+  private static final long RUNNING_BYTES = 512 << 10;
+
+  private static final long QUEUED_BYTES = 1 << 10;
+
   /** For more watchers, all previous pairs are read, because matching each key would cost more. */
   private static final int MATCHED_MAX = 64;
 
-  /** The threads end when they are idle. If their queue is full, the caller reads. */
-  static Executor newThreads() {
+  /**
+   * The threads end when they are idle. If their queue is full, the caller reads. The loads count
+   * against the heap.
+   */
+  static Executor newThreads(HeapBudget heap) {
     var queue = new LinkedBlockingQueue<Runnable>(QUEUED_MAX);
     var threads = new ThreadPoolExecutor(THREADS, THREADS, IDLE_SECONDS, TimeUnit.SECONDS, queue);
     threads.setThreadFactory(Thread.ofPlatform().name("watch-loader").daemon().factory());
     threads.setRejectedExecutionHandler(new ThreadPoolExecutor.CallerRunsPolicy());
     threads.allowCoreThreadTimeOut(true);
-    return threads;
+    AtomicLong pending = new AtomicLong();
+    heap.countLoad(
+        () -> Math.min(pending.get(), THREADS) * RUNNING_BYTES + pending.get() * QUEUED_BYTES);
+    return load -> {
+      pending.incrementAndGet();
+      var _ =
+          CompletableFuture.runAsync(load, threads)
+              .whenComplete((_, _) -> pending.decrementAndGet());
+    };
   }
 
   /** After a failure the watch thread reads the slice itself, and so handles the cause. */

@@ -50,6 +50,7 @@ public final class WatchHub implements ChangeListener, MetricSource, AutoCloseab
   private final Queue<Runnable> queue = new ConcurrentLinkedQueue<>();
   private final AtomicLong queuedBytes = new AtomicLong();
   private final AtomicLong queuedChanges = new AtomicLong();
+  private final LongSupplier queuedBytesMax;
   private final LongSupplier nanoClock;
   private final WatchBounds bounds;
   private final WatchMemory memory;
@@ -80,10 +81,11 @@ public final class WatchHub implements ChangeListener, MetricSource, AutoCloseab
   public WatchHub(Ledger ledger, MvccStore store, LongFunction<ResponseHeader> headers, Limits limits, LongSupplier nanoClock, RandomGenerator random) {
     this.nanoClock = nanoClock;
     this.memory = new WatchMemory(ledger, MemoryShares.ofProcess(), nanoClock);
+    this.queuedBytesMax = ledger.heap().limit(memory.shares()::watchQueueBytes, queuedBytes::get, 1);
     this.times = new WatchTimes(nanoClock);
     this.bounds = WatchBounds.standard((long) limits.maxRequestBytes() + FRAGMENT_OVERHEAD_BYTES);
     long intervalNanos = TimeUnit.MILLISECONDS.toNanos(limits.watchProgressMillis());
-    HistoryLoader loader = new HistoryLoader(store, bounds, HistoryLoader.newThreads(), this::submit);
+    HistoryLoader loader = new HistoryLoader(store, bounds, HistoryLoader.newThreads(ledger.heap()), this::submit);
     this.cores = () -> new WatchCore(store, headers, bounds, new ProgressTimer(intervalNanos, random), times, loader);
     this.core = cores.get();
     this.publishedRevision = store.revision();
@@ -109,7 +111,7 @@ public final class WatchHub implements ChangeListener, MetricSource, AutoCloseab
     for (Change change : changes) {
       bytes += change.key().length + change.encoded().length + CHANGE_OVERHEAD_BYTES;
     }
-    if (queuedBytes.get() > 0 && queuedBytes.get() + bytes > memory.shares().watchQueueBytes()) {
+    if (queuedBytes.get() > 0 && queuedBytes.get() + bytes > queuedBytesMax.getAsLong()) {
       lostRevision = revision;
       return;
     }

@@ -27,6 +27,7 @@ import io.kvorum.server.front.GrpcPort;
 import io.kvorum.server.front.OutboundBudget;
 import io.kvorum.server.front.PortTls;
 import io.kvorum.server.metrics.MetricsText;
+import io.kvorum.server.share.HeapBudget;
 import io.kvorum.server.share.Ledger;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -37,6 +38,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -85,7 +87,11 @@ class AnswerLimitsTest {
   }
 
   private void listen(long totalBytes, long bufferBytes) throws Exception {
-    budget = new OutboundBudget(new Ledger(), totalBytes, Long.MAX_VALUE, bufferBytes, nanos::get);
+    listen(new Ledger(), totalBytes, bufferBytes);
+  }
+
+  private void listen(Ledger ledger, long totalBytes, long bufferBytes) throws Exception {
+    budget = new OutboundBudget(ledger, totalBytes, Long.MAX_VALUE, bufferBytes, nanos::get);
     InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     port = GrpcPort.open(any, loops, List.of(server.service), List.of(new AnswerLimits()), null, null, PortTls.NONE, BOUNDS, budget);
     server.indexReads.set(0);
@@ -192,6 +198,26 @@ class AnswerLimitsTest {
     assertThat(range.messages).hasValue(1);
     assertThat(stream.messages).hasValue(KEYS);
     awaitHeld(0);
+  }
+
+  @Test
+  void a_response_beyond_the_buffers_counts_against_the_heap_and_is_refused_when_the_data_leaves_too_little() throws Exception {
+    HeapBudget heap = new HeapBudget(4 * answerBytes);
+    AtomicLong data = new AtomicLong();
+    heap.count(data::get);
+    LongSupplier otherLoad = heap.limit(() -> 4 * answerBytes, () -> 0, 1);
+    listen(new Ledger(heap), 1L << 30, VALUE_BYTES);
+    long idle = otherLoad.getAsLong();
+    Slow<RangeResponse> unread = slow(connect());
+    awaitHeld(answerBytes);
+    assertThat(otherLoad.getAsLong()).isEqualTo(3 * answerBytes / 4 * 3);
+    assertThat(unread.take().isOk()).isTrue();
+    awaitHeld(0);
+    assertThat(otherLoad.getAsLong()).isEqualTo(idle);
+    assertThat(kv().range(ALL)).isEqualTo(server.kv().range(ALL));
+
+    data.set(3 * answerBytes);
+    assertThat(slow(connect()).take().getDescription()).startsWith("kvorum: response is too large");
   }
 
   @Test

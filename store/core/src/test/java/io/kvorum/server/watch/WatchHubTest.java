@@ -14,9 +14,11 @@ import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.server.auth.Principal;
+import io.kvorum.server.base.Await;
 import io.kvorum.server.base.Limits;
 import io.kvorum.server.kv.ColdStore;
 import io.kvorum.server.metrics.MetricsText;
+import io.kvorum.server.share.HeapBudget;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
@@ -26,6 +28,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -221,5 +224,17 @@ class WatchHubTest {
     hub.create(hub.open(sink), request.build(), Principal.UNRESTRICTED, null);
     assertThat(sink.next().getCreated()).isTrue();
     return sink;
+  }
+
+  @Test
+  void historyLoadsCountAgainstTheHeapUntilTheyEnd() throws Exception {
+    HeapBudget heap = new HeapBudget(4 << 20);
+    LongSupplier otherLoad = heap.limit(() -> 4 << 20, () -> 0, 1);
+    long idle = otherLoad.getAsLong();
+    CompletableFuture<Void> disk = new CompletableFuture<>();
+    HistoryLoader.newThreads(heap).execute(disk::join);
+    assertThat(otherLoad.getAsLong()).isLessThan(idle);
+    disk.complete(null);
+    Await.until("the load has ended", 30, () -> otherLoad.getAsLong() == idle);
   }
 }

@@ -6,6 +6,7 @@ import io.kvorum.server.apply.Alarms;
 import io.kvorum.server.apply.ApplyMeter;
 import io.kvorum.server.apply.ChangeListener;
 import io.kvorum.server.apply.Machine;
+import io.kvorum.server.apply.ResponseBudget;
 import io.kvorum.server.apply.StandbyState;
 import io.kvorum.server.auth.AuthState;
 import io.kvorum.server.auth.SimpleTokens;
@@ -77,7 +78,8 @@ record Replica(
     AtomicReference<Kernel> kernel = new AtomicReference<>();
     WatchHub watches = new WatchHub(ledger, store, revision -> kernel.get().header(revision), limits, System::nanoTime, random);
     auth.onAccessChange(watches::accessChanged);
-    Machine machine = new Machine(new Machine.Parts(store, lessor, members, alarms, auth, standby), calls, Stream.concat(Stream.of(watches, waits), more.stream()).toList(), meter);
+    List<ChangeListener> listeners = Stream.concat(Stream.of(watches, waits), more.stream()).toList();
+    Machine machine = new Machine(new Machine.Parts(store, lessor, members, alarms, auth, standby), calls, listeners, meter, ResponseBudget.forWrites(ledger.heap()));
     return new Replica(store, members, lessor, alarms, auth, standby, tokens, calls, waits, watches, machine, meter, ledger, kernel);
   }
 

@@ -10,8 +10,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Reuses the buffers of a port's large responses for a few seconds. Netty's pool frees such memory
- * as soon as it is unused, so the next response would cause a page fault for each of its pages.
+ * Reuses the buffers of large responses for a few seconds. Netty's pool frees such memory as soon
+ * as it is unused, so the next response would cause a page fault for each of its pages.
  *
  * <p>This class holds one reference to each buffer that it keeps. A buffer without another is free.
  */
@@ -34,6 +34,11 @@ final class LargeBuffers {
   LargeBuffers(MemoryShares memory, Executor afterDelay) {
     this.countMax = Math.min(COUNT_MAX, memory.heapBytes() / HEAP_DIVISOR / BYTES);
     this.afterDelay = afterDelay;
+  }
+
+  /** Returns the most memory that stays allocated without a response in it. */
+  long keptBytesMax() {
+    return countMax * BYTES;
   }
 
   /** Returns an empty buffer of {@link #BYTES}, which the caller releases. */

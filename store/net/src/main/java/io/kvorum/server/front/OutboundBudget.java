@@ -4,10 +4,12 @@ import io.grpc.Attributes;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.kvorum.client.EtcdError;
+import io.kvorum.server.base.MemoryShares;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
 import io.kvorum.server.share.Account;
+import io.kvorum.server.share.HeapBudget;
 import io.kvorum.server.share.Ledger;
 import io.kvorum.server.share.Pool;
 import io.kvorum.server.share.Resource;
@@ -36,6 +38,7 @@ import java.util.function.Supplier;
  *   <li>While shares are enforced, each client has its {@link Pool share} of both. A client that holds nothing may also have one response above its share, while three quarters are free.
  *   <li>Nothing takes the sum of both above the ceiling, not even the response to a write, and no response is larger than two thirds of it.
  *   <li>Where the memory limit leaves less for buffers, large ranges wait before they are encoded. One connection or client has half of the buffers, and watches a quarter.
+ *   <li>There, a member encodes a response that does not fit the buffers on the heap, where it counts against the {@link HeapBudget}. It is refused if that has no room either.
  *   <li>When one waits or is refused, connections that are too slow are closed: those whose oldest large answer has waited ten seconds, and a second for each mebibyte they hold.
  * </ul>
  */
@@ -68,6 +71,12 @@ public final class OutboundBudget implements MetricSource {
 
   /** The true size of all responses and events, for the ceiling. */
   private final AtomicLong held = new AtomicLong();
+  /** The part of them that is on the heap. */
+  private final AtomicLong heldOnHeap = new AtomicLong();
+
+  private final LargeBuffers largeBuffers = new LargeBuffers(MemoryShares.ofProcess());
+  private final LongSupplier heapBytesMax;
+  private final boolean mayUseHeap;
   private final AtomicLong looked;
   private final LongAdder refused = new LongAdder();
   private final LongAdder closed = new LongAdder();
@@ -81,6 +90,8 @@ public final class OutboundBudget implements MetricSource {
     this.ceilingBytes = ceilingBytes;
     this.totalBytes = totalBytes;
     this.nanoTime = nanoTime;
+    this.mayUseHeap = ledger.heap().isLimited() && bufferBytes < totalBytes + events.capacity();
+    this.heapBytesMax = ledger.heap().limit(() -> totalBytes, heldOnHeap::get, 1);
     this.looked = new AtomicLong(nanoTime.getAsLong() - LOOK_NANOS);
   }
 
@@ -94,6 +105,25 @@ public final class OutboundBudget implements MetricSource {
     return connection;
   }
 
+  /** The client ports share these, so that one allowance covers them. */
+  LargeBuffers largeBuffers() {
+    return largeBuffers;
+  }
+
+  /** Whether the memory limit leaves so little for buffers that responses may have to be on the heap. */
+  boolean mayUseHeap() {
+    return mayUseHeap;
+  }
+
+  /** Large responses leave room for events, for small responses, and for the buffers that are kept. */
+  private long directBytesMax(long size) {
+    return size <= SMALL_BYTES ? bufferBytes : bufferBytes - events.capacity() - Math.min(largeBuffers.keptBytesMax(), bufferBytes / 8);
+  }
+
+  private boolean fitsHeap(long size, boolean written) {
+    return heldOnHeap.get() + size <= Math.max(heapBytesMax.getAsLong(), written ? ledger.heap().writeBytesMax() : 0);
+  }
+
   long heldBytes() {
     return held.get();
   }
@@ -103,7 +133,7 @@ public final class OutboundBudget implements MetricSource {
    *
    * @param written whether the response belongs to a write, which only the ceiling refuses
    */
-  private synchronized long take(Pool pool, Resource resource, Account account, long bytes, boolean written, AtomicLong ofConnection) {
+  private long take(Pool pool, Resource resource, Account account, long bytes, boolean written, AtomicLong ofConnection) {
     if (bytes > SMALL_BYTES && held.get() + bytes > ceilingBytes) {
       return -1;
     }
@@ -156,6 +186,7 @@ public final class OutboundBudget implements MetricSource {
     private final Runnable close;
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicLong eventBytes = new AtomicLong();
+    private final AtomicLong heapBytes = new AtomicLong();
     private final LinkedHashSet<Held> large = new LinkedHashSet<>();
     private final LinkedHashSet<Runnable> waiting = new LinkedHashSet<>();
     private final long pauseBytes = Math.min(CONNECTION_BYTES, bufferBytes / 2);
@@ -187,28 +218,41 @@ public final class OutboundBudget implements MetricSource {
 
     /** The size of the largest response that can ever be sent. */
     public long responseBytesMax() {
-      return Math.min(Integer.MAX_VALUE, ceilingBytes / 3 * 2);
+      long roomBytes = mayUseHeap ? Math.max(directBytesMax(Long.MAX_VALUE), Math.min(totalBytes, ledger.heap().besideDataBytes() / 4 * 3)) : Long.MAX_VALUE;
+      return Math.min(Math.min(Integer.MAX_VALUE, roomBytes), ceilingBytes / 3 * 2);
+    }
+
+    /** Whether this connection encodes its responses on the heap at present. */
+    boolean usesHeap() {
+      return heapBytes.get() > 0;
+    }
+
+    private boolean needsHeap(Pool pool, long size) {
+      boolean full = pool == events ? size > events.capacity() : held.get() - heldOnHeap.get() + size > directBytesMax(size);
+      return mayUseHeap && (full || (usesHeap() && size > SMALL_BYTES));
     }
 
     /** Holds the bytes of an answer for the connection's owner; null when there is no room. */
     Held tryHold(long size) {
-      return holdResponse(owner.get(), size, false);
+      // The gateway builds its responses on the heap.
+      return holdResponse(owner.get(), size, false, size > SMALL_BYTES);
     }
 
     /** Holds the bytes of a call's response; null when there is no room. The response to a write has room up to the ceiling. */
     public Held tryHold(ServerCall<?, ?> call, long size, boolean written) {
-      return holdResponse(ledger.accountOf(call), size, written);
+      return holdResponse(ledger.accountOf(call), size, written, false);
     }
 
     /** Whether a range needs {@link #awaitHold}, because the buffers are full or others are ahead of it. */
     public boolean mustWait(ServerCall<?, ?> call, long size) {
-      return size > SMALL_BYTES && size <= responseBytesMax() && (waitingRanges.get() > 0 || !hasRoom(call));
+      return size > SMALL_BYTES && size <= responseBytesMax() && (waitingRanges.get() > 0 || !hasRoom(call, size));
     }
 
-    /** Ignores the size of the response, so that small ones cannot starve a large one. */
-    private boolean hasRoom(ServerCall<?, ?> call) {
+    /** A large response may take the heap instead of waiting for buffers, so that smaller ones cannot starve it. */
+    private boolean hasRoom(ServerCall<?, ?> call, long size) {
       long own = ledger.isEnforced() ? ledger.accountOf(call).held(Resource.RESPONSE_MEMORY) : bytes.get();
-      return bufferBytes >= totalBytes + events.capacity() || (held.get() < bufferBytes && own <= bufferBytes / 2);
+      boolean fits = !needsHeap(responses, size) || (size > bufferBytes / 4 && fitsHeap(size, false));
+      return bufferBytes >= totalBytes + events.capacity() || (held.get() < bufferBytes && own <= bufferBytes / 2 && fits);
     }
 
     /** Blocks until the buffers have room, and holds a range's bytes. Returns null if it is refused or its caller has gone. */
@@ -217,7 +261,7 @@ public final class OutboundBudget implements MetricSource {
       boolean tooMany = waitingRanges.incrementAndGet() > WAITING_MAX;
       turn.lock();
       try {
-        while (!call.isCancelled() && !hasRoom(call)) {
+        while (!call.isCancelled() && !hasRoom(call, size)) {
           if (tooMany || nanoTime.getAsLong() - began > WAIT_NANOS_MAX) {
             refused.increment();
             return null;
@@ -247,24 +291,33 @@ public final class OutboundBudget implements MetricSource {
 
     /** Holds the bytes of a watch response; null when it has to wait. They do not hold up the connection's other calls. */
     public Held tryHoldEvents(ServerCall<?, ?> call, long size) {
-      Account account = ledger.accountOf(call);
-      return holding(size, events, account, take(events, Resource.EVENT_MEMORY, account, size, false, eventBytes), eventBytes);
+      return hold(Resource.EVENT_MEMORY, ledger.accountOf(call), size, false, false);
     }
 
-    private Held holdResponse(Account account, long size, boolean written) {
-      Held answer = holding(size, responses, account, take(responses, Resource.RESPONSE_MEMORY, account, size, written, bytes), bytes);
+    private Held holdResponse(Account account, long size, boolean written, boolean builtOnHeap) {
+      Held answer = hold(Resource.RESPONSE_MEMORY, account, size, written, builtOnHeap);
       if (answer == null) {
         refused.increment();
       }
       return answer;
     }
 
-    private Held holding(long size, Pool pool, Account account, long counted, AtomicLong ofConnection) {
+    private Held hold(Resource resource, Account account, long size, boolean written, boolean builtOnHeap) {
+      Pool pool = resource == Resource.EVENT_MEMORY ? events : responses;
+      AtomicLong ofConnection = pool == events ? eventBytes : bytes;
+      long onHeap;
+      long counted;
+      synchronized (OutboundBudget.this) {
+        onHeap = (mayUseHeap && builtOnHeap) || needsHeap(pool, size) ? size : 0;
+        boolean fits = onHeap == 0 || (written && size <= SMALL_BYTES) || fitsHeap(size, written);
+        counted = fits ? take(pool, resource, account, size, written, ofConnection) : -1;
+        countOnHeap(counted < 0 ? 0 : onHeap);
+      }
       if (counted < 0) {
         closeSlow();
         return null;
       }
-      Held answer = new Held(this, size, nanoTime.getAsLong(), () -> pool.release(account, counted), ofConnection);
+      Held answer = new Held(this, size, nanoTime.getAsLong(), onHeap, () -> pool.release(account, counted), ofConnection);
       if (size > SMALL_BYTES) {
         synchronized (this) {
           large.add(answer);
@@ -273,12 +326,20 @@ public final class OutboundBudget implements MetricSource {
       return answer;
     }
 
+    private void countOnHeap(long byBytes) {
+      if (byBytes != 0) {
+        heapBytes.addAndGet(byBytes);
+        heldOnHeap.addAndGet(byBytes);
+      }
+    }
+
     private synchronized boolean isSlow(long now) {
       return !large.isEmpty() && now - large.getFirst().since > SLOW_NANOS + ((bytes.get() + eventBytes.get()) >> 20) * SLOW_NANOS_PER_MEBIBYTE;
     }
 
     private void taken(Held answer) {
       answer.toPool.run();
+      countOnHeap(-answer.onHeap);
       held.addAndGet(-answer.size);
       answer.ofConnection.addAndGet(-answer.size);
       if (answer.size > SMALL_BYTES) {
@@ -325,11 +386,13 @@ public final class OutboundBudget implements MetricSource {
     private final Connection connection;
     private final long size;
     private final long since;
+    private final long onHeap;
     private final Runnable toPool;
     private final AtomicLong ofConnection;
     private final AtomicBoolean released = new AtomicBoolean();
 
-    private Held(Connection connection, long size, long since, Runnable toPool, AtomicLong ofConnection) {
+    private Held(Connection connection, long size, long since, long onHeap, Runnable toPool, AtomicLong ofConnection) {
+      this.onHeap = onHeap;
       this.toPool = toPool;
       this.ofConnection = ofConnection;
       this.connection = connection;

@@ -47,7 +47,7 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
   private final ConnectionCheck check;
   private final ProtocolMismatch misdirected = new ProtocolMismatch();
   private final InboundBudget headers = HeaderLimits.budget();
-  private final LargeBuffers largeBuffers = new LargeBuffers(MemoryShares.ofProcess());
+  private final LargeBuffers largeBuffers;
   private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
   /**
@@ -59,6 +59,7 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
    */
   PortNegotiator(
       HttpHandler http, GrpcPort.Bounds bounds, PortTls tls, OutboundBudget outbound, InboundBudget inbound, RejectionMarkers refusals, ConnectionCheck check) {
+    this.largeBuffers = outbound == null ? new LargeBuffers(MemoryShares.ofProcess()) : outbound.largeBuffers();
     this.inbound = inbound;
     this.refusals = refusals;
     this.check = check;
@@ -208,6 +209,9 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
         attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, secured.engine().getSession());
         attributes.set(CallOrigin.COMMON_NAME, CallOrigin.commonName(secured.engine().getSession()));
         context.channel().config().setAllocator(new SmallBuffers(context.alloc(), largeBuffers));
+      }
+      if (answers != null && outbound.mayUseHeap()) {
+        context.channel().config().setAllocator(new ResponseAllocator(context.alloc(), answers::usesHeap));
       }
       InboundBudget requests = inbound == null ? null : inbound.forConnection(context.channel());
       if (inbound != null) {

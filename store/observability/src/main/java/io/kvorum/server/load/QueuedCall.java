@@ -64,6 +64,7 @@ final class QueuedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements
 
   /** One thread at a time adds to it, but a cancellation reads it on the event loop. */
   private volatile long costBytes;
+
   private volatile boolean hasTurn;
   private volatile boolean ended;
   private volatile boolean served;

@@ -27,9 +27,7 @@ record ConfigText(String text, FileIdentity identity) {
     // A cut can only remove options or shorten their values, and it takes the last line with it.
     boolean loses = changes.stream().anyMatch(c -> c.before().startsWith(c.after()));
     String lastKey = before.lines().isEmpty() ? "" : key(before.lines().getLast());
-    boolean endsEarly =
-        before.text.startsWith(text)
-            || lines().stream().map(ConfigText::key).noneMatch(lastKey::equals);
+    boolean endsEarly = before.text.startsWith(text) || count(lastKey) < before.count(lastKey);
     return loses && endsEarly && identity.equals(before.identity)
         ? Optional.of("it was rewritten in place, and its former end is missing")
         : Optional.empty();
@@ -38,6 +36,11 @@ record ConfigText(String text, FileIdentity identity) {
   /** JSON that is cut off does not parse, so it needs no marker. */
   private static boolean endsDocument(List<String> content) {
     return content.getLast().equals(END_MARKER) || content.getFirst().startsWith("{");
+  }
+
+  /** Several sections may have the same key. */
+  private long count(String key) {
+    return lines().stream().map(ConfigText::key).filter(key::equals).count();
   }
 
   private List<String> lines() {

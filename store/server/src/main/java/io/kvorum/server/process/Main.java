@@ -103,6 +103,7 @@ public final class Main {
           LOG.fatal(StartException.REFUSED, "error", refusal.get(), DataState.FIELD, DataState.REFUSED.value());
           System.exit(1);
         }
+        SmallContainer.limitAllocators(ProcessLimits.ofProcess());
         Quarkus.run(Application.class, source.arguments(arguments));
       }
     }

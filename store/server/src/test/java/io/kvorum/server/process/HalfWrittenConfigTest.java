@@ -59,6 +59,14 @@ class HalfWrittenConfigTest {
   }
 
   @Test
+  void theSameKeyInAnEarlierSectionIsNotTakenForTheEnd() throws IOException {
+    String section = "-transport-security:\n  client-cert-auth: false\n";
+    start(HEAD + "client" + section + QUOTA + "peer" + section);
+    assertThatThrownBy(() -> rewrite("# Edited.\n" + HEAD + "client" + section))
+        .hasMessageContaining("its former end is missing");
+  }
+
+  @Test
   void aReplacementThatIsEmptyOrCutWithinALineIsRefusedWithAdvice() throws IOException {
     start(WHOLE);
     assertThatThrownBy(() -> replace(""))
