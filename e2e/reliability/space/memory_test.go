@@ -139,6 +139,7 @@ func (r *rig) loadInAllWays() {
 	}{
 		{"gets", 4, true, do(clientv3.OpGet("any"))},
 		{"lists of 2 MB", 16, true, do(large(2))},
+		{"lists of 6 MB", 2, true, do(large(6))},
 		{"large puts", 8, true, do(clientv3.OpPut("hot", value))},
 		{"ranges of up to 50 MB", 3, false, func(client *clientv3.Client, round int) error {
 			return do(large(largeValues>>(round%4)))(client, round)
@@ -148,14 +149,12 @@ func (r *rig) loadInAllWays() {
 		}},
 		{"writes that read 15 MB", 2, false, do(clientv3.OpTxn(nil, []clientv3.Op{clientv3.OpPut("written", "v"), large(15)}, nil))},
 		{"sorted ranges", 2, false, do(clientv3.OpGet("small/001", clientv3.WithPrefix(), clientv3.WithSort(clientv3.SortByModRevision, clientv3.SortDescend)))},
-		{"watches of the history", 16, true, func(client *clientv3.Client, _ int) error {
+		{"watches of the history", 16, true, func(client *clientv3.Client, round int) error {
 			watching, stop := context.WithCancel(ctx)
 			defer stop()
-			responses := client.Watch(watching, "hot", clientv3.WithRev(first.Header.Revision), clientv3.WithPrevKV())
-			for range 5 {
-				if response := <-responses; len(response.Events) == 0 {
-					return fmt.Errorf("the watch ended: %v", response.Err())
-				}
+			from := first.Header.Revision + 1 + int64(round%10)
+			if response := <-client.Watch(watching, "hot", clientv3.WithRev(from), clientv3.WithPrevKV()); len(response.Events) == 0 {
+				return fmt.Errorf("the watch ended: %v", response.Err())
 			}
 			return nil
 		}},

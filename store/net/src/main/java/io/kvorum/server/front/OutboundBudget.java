@@ -61,6 +61,9 @@ public final class OutboundBudget implements MetricSource {
   private final ReentrantLock turn = new ReentrantLock(true);
   private final Condition released = turn.newCondition();
   private final AtomicLong waitingRanges = new AtomicLong();
+  /** A range that has waited so long that the others let it go first, or null. Guarded by {@link #turn}. */
+  private ServerCall<?, ?> overdue;
+
   private final long bufferBytes;
   private final long totalBytes;
   private final long ceilingBytes;
@@ -115,9 +118,9 @@ public final class OutboundBudget implements MetricSource {
     return mayUseHeap;
   }
 
-  /** Large responses leave room for events, for small responses, and for the buffers that are kept. */
+  /** Responses leave room for events. Large ones also leave room for the kept buffers, which small ones may use. */
   private long directBytesMax(long size) {
-    return size <= SMALL_BYTES ? bufferBytes : bufferBytes - events.capacity() - Math.min(largeBuffers.keptBytesMax(), bufferBytes / 8);
+    return bufferBytes - events.capacity() - (size <= SMALL_BYTES ? 0 : Math.min(largeBuffers.keptBytesMax(), bufferBytes / 8));
   }
 
   private boolean fitsHeap(long size, boolean written) {
@@ -228,7 +231,8 @@ public final class OutboundBudget implements MetricSource {
     }
 
     private boolean needsHeap(Pool pool, long size) {
-      boolean full = pool == events ? size > events.capacity() : held.get() - heldOnHeap.get() + size > directBytesMax(size);
+      long directBytes = held.get() - heldOnHeap.get() - Math.min(events.total(), events.capacity());
+      boolean full = pool == events ? size > events.capacity() : directBytes + size > directBytesMax(size);
       return mayUseHeap && (full || (usesHeap() && size > SMALL_BYTES));
     }
 
@@ -248,11 +252,14 @@ public final class OutboundBudget implements MetricSource {
       return size > SMALL_BYTES && size <= responseBytesMax() && (waitingRanges.get() > 0 || !hasRoom(call, size));
     }
 
-    /** A large response may take the heap instead of waiting for buffers, so that smaller ones cannot starve it. */
+    /** A large response may take the heap instead of waiting for buffers. */
     private boolean hasRoom(ServerCall<?, ?> call, long size) {
-      long own = ledger.isEnforced() ? ledger.accountOf(call).held(Resource.RESPONSE_MEMORY) : bytes.get();
       boolean fits = !needsHeap(responses, size) || (size > bufferBytes / 4 && fitsHeap(size, false));
-      return bufferBytes >= totalBytes + events.capacity() || (held.get() < bufferBytes && own <= bufferBytes / 2 && fits);
+      return bufferBytes >= totalBytes + events.capacity() || (held.get() < bufferBytes && hasShare(call) && fits);
+    }
+
+    private boolean hasShare(ServerCall<?, ?> call) {
+      return (ledger.isEnforced() ? ledger.accountOf(call).held(Resource.RESPONSE_MEMORY) : bytes.get()) <= bufferBytes / 2;
     }
 
     /** Blocks until the buffers have room, and holds a range's bytes. Returns null if it is refused or its caller has gone. */
@@ -261,7 +268,10 @@ public final class OutboundBudget implements MetricSource {
       boolean tooMany = waitingRanges.incrementAndGet() > WAITING_MAX;
       turn.lock();
       try {
-        while (!call.isCancelled() && !hasRoom(call, size)) {
+        while (!call.isCancelled() && (!hasRoom(call, size) || (overdue != null && overdue != call))) {
+          if (mayUseHeap && overdue == null && size <= directBytesMax(size) && hasShare(call) && nanoTime.getAsLong() - began > LOOK_NANOS) {
+            overdue = call;
+          }
           if (tooMany || nanoTime.getAsLong() - began > WAIT_NANOS_MAX) {
             refused.increment();
             return null;
@@ -274,6 +284,10 @@ public final class OutboundBudget implements MetricSource {
         Thread.currentThread().interrupt();
         return null;
       } finally {
+        if (overdue == call) {
+          overdue = null;
+          released.signalAll();
+        }
         waitingRanges.decrementAndGet();
         turn.unlock();
       }

@@ -133,7 +133,7 @@ final class QueuedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements
     costBytes = call.requestBytes();
     if (request instanceof TxnRequest txn) {
       operations = TxnKind.operations(txn);
-      costBytes = costBytes + (visitsKeys ? operations * VISITED_KEY_BYTES : 0);
+      costBytes = call.requestBytes() + (visitsKeys ? operations * VISITED_KEY_BYTES : 0);
     }
   }
 
@@ -262,7 +262,8 @@ final class QueuedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements
   @Override
   public void sendMessage(R response) {
     long visitedBytes = visitsKeys ? RequestSummary.count(response) * VISITED_KEY_BYTES : 0;
-    costBytes = costBytes + RequestSummary.bytes(response) + visitedBytes;
+    long before = costBytes;
+    costBytes = before + RequestSummary.bytes(response) + visitedBytes;
     super.sendMessage(response);
     // The first pieces of a stream are small, and share one turn.
     if (!call.method().unary() && costBytes >= FairQueue.LARGE_BYTES && admission.hasFairShares()) {
