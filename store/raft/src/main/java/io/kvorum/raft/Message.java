@@ -15,7 +15,7 @@ import java.util.List;
  * @param index APPEND: index before the first entry; APPEND_RESPONSE: last index now matched, or the rejected index; votes: candidate's last index; READ_INDEX_RESPONSE: the read index
  * @param commit sender's commit index
  * @param wireFlag only for copying a message; see {@link #isRejected} and {@link #isSenderSlow}
- * @param wireHint only for copying a message; see {@link #rejectHint} and {@link #senderSnapshotIndex}
+ * @param wireHint only for copying a message; see {@link #rejectHint}, {@link #isConditionalVote} and {@link #senderSnapshotIndex}
  * @param wireContext only for copying a message; see {@link #readId}, {@link #isTransferElection}, {@link #transferee} and {@link #wantsSnapshot}
  * @param entries APPEND: the entries; PROPOSE: forwarded proposals (term and index 0)
  * @param snapshot SNAPSHOT and REPAIR_SNAPSHOT: what is being installed, else null
@@ -102,6 +102,16 @@ public record Message(
 
   public Message withoutEntries() {
     return new Message(type, from, to, term, logTerm, index, commit, wireFlag, wireHint, wireContext, List.of(), snapshot);
+  }
+
+  /** Whether this refusal of a vote or pre-vote counts as a grant if no voter refuses otherwise. */
+  public boolean isConditionalVote() {
+    require(type == Type.VOTE_RESPONSE || type == Type.PRE_VOTE_RESPONSE);
+    return wireHint == 1;
+  }
+
+  public Message asConditionalVote() {
+    return new Message(type, from, to, term, logTerm, index, commit, true, 1, wireContext, entries, snapshot);
   }
 
   /** The ordinals are part of the peer format. */

@@ -127,7 +127,7 @@ public final class WalRepairMonitor {
       return Optional.of(
           "this member may have lost acknowledged entries of term "
               + status.lostTerm()
-              + ", so it does not vote until the other members have elected a leader. Start them");
+              + ", so an election needs a majority of the others, or all voters. Start them");
     }
     return Optional.empty();
   }

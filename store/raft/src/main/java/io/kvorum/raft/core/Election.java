@@ -4,6 +4,7 @@ import io.kvorum.raft.Message;
 import io.kvorum.raft.Role;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.BinaryOperator;
 
 /**
  * Elections with a pre-vote (paper, 5.2; thesis, 9.6).
@@ -23,7 +24,9 @@ import java.util.Map;
  * <ol>
  *   <li>A member that heard its leader within the shortest election timeout does not answer, unless that leader asked for the election.
  *   <li>A member that is writing its term or vote neither campaigns nor answers pre-votes, because its election is still under way.
- *   <li>A log that is less up to date than ours is refused. So is one that ends in a term of which we may have lost entries, or lacks one of our committed entries.
+ *   <li>A log that is less up to date than ours is refused. So is one that lacks one of our committed entries.
+ *   <li>If we may have lost entries of the term in which that log ends, our vote is conditional, also for ourselves: it counts only if all
+ *       voters choose the candidate, because none of them has a later entry then. Releases before 0.7.0 read it as a refusal.
  *   <li>One vote in a term; none once a leader of the term is known. Pre-votes are not recorded.
  *   <li>Each answer names the answering member's commit index and the term there. A candidate whose log has that entry takes the index
  *       over, so that a member that must apply a membership change before it can win learns that it is committed, even from those who are
@@ -33,10 +36,17 @@ import java.util.Map;
  * </ol>
  */
 final class Election {
+  /** In ascending order. */
+  private enum Answer {
+    REFUSED,
+    CONDITIONAL,
+    GRANTED
+  }
+
   private final Parts parts;
-  private final Map<Long, Boolean> preVotes = new HashMap<>();
+  private final Map<Long, Answer> preVotes = new HashMap<>();
   /** Empty unless this member has campaigned in this term since its start, and can still win. */
-  private final Map<Long, Boolean> votes = new HashMap<>();
+  private final Map<Long, Answer> votes = new HashMap<>();
   /** The leader wants this member to lead. */
   private boolean summoned;
 
@@ -45,19 +55,22 @@ final class Election {
   }
 
   boolean mayCampaign() {
-    boolean logIsWhole = parts.log.missing() == 0 && parts.rules.coversLostEntries(parts.log.lastTerm(), parts.log.lostTerm());
+    boolean logIsWhole = parts.log.missing() == 0 && (ownVote() == Answer.GRANTED || !parts.memberships.isSoleVoter(parts.id));
     return parts.memberships.current().isVoter(parts.id) && !parts.log.isInstalling() && !parts.memberships.commitAwaitsApply() && logIsWhole;
   }
 
   private boolean isUpToDate(Message request) {
     boolean lacksCommitted = request.index() < parts.log.commit() || parts.log.contradictsCommitted(request.index(), request.logTerm());
-    return parts.log.isUpToDate(request.index(), request.logTerm())
-        && parts.rules.coversLostEntries(request.logTerm(), parts.log.lostTerm())
-        && !(lacksCommitted && parts.rules.votesCompareCommits());
+    return parts.log.isUpToDate(request.index(), request.logTerm()) && !(lacksCommitted && parts.rules.votesCompareCommits());
   }
 
-  private boolean grants(Message response) {
-    return !response.isRejected() && !(parts.log.lacks(response.commit(), response.logTerm()) && parts.rules.votesCompareCommits());
+  /** What this member's vote is worth for a log that ends in this term. */
+  private Answer voteFor(long lastTerm) {
+    return parts.rules.coversLostEntries(lastTerm, parts.log.lostTerm()) ? Answer.GRANTED : Answer.CONDITIONAL;
+  }
+
+  private Answer ownVote() {
+    return voteFor(parts.log.lastTerm());
   }
 
   void tick() {
@@ -81,7 +94,7 @@ final class Election {
   void preCampaign() {
     parts.roles.becomePreCandidate();
     preVotes.clear();
-    preVotes.put(parts.id, true);
+    preVotes.put(parts.id, ownVote());
     if (count(preVotes) == Outcome.WON) {
       campaign(false);
       return;
@@ -96,7 +109,7 @@ final class Election {
   void campaign(boolean transfer) {
     parts.roles.becomeCandidate(parts.id);
     votes.clear();
-    votes.put(parts.id, true);
+    votes.put(parts.id, ownVote());
     if (count(votes) == Outcome.WON) {
       parts.lead();
       return;
@@ -152,8 +165,15 @@ final class Election {
       // It may have heard the leader still when we asked first.
       askPreVote(m.from());
     }
-    long term = granted ? m.term() : parts.roles.term();
-    parts.outbox.send(answer(Message.Type.PRE_VOTE_RESPONSE, m.from(), term, granted));
+    Answer answer = granted ? voteFor(m.logTerm()) : Answer.REFUSED;
+    long term =
+        switch (answer) {
+          case GRANTED -> m.term();
+          // The candidate adopts a later term from any refusal, and drops one of an earlier term.
+          case CONDITIONAL -> m.term() - 1;
+          case REFUSED -> parts.roles.term();
+        };
+    parts.outbox.send(answer(Message.Type.PRE_VOTE_RESPONSE, m.from(), term, answer));
   }
 
   void onVote(Message m) {
@@ -162,17 +182,28 @@ final class Election {
     if (granted) {
       parts.roles.voteFor(m.from());
     }
-    parts.outbox.promise(answer(Message.Type.VOTE_RESPONSE, m.from(), parts.roles.term(), granted));
+    parts.outbox.promise(answer(Message.Type.VOTE_RESPONSE, m.from(), parts.roles.term(), granted ? voteFor(m.logTerm()) : Answer.REFUSED));
   }
 
   /** A candidate of an older term than ours: it learns the term. */
   void refuseOld(Message m) {
-    parts.outbox.send(answer(Message.Type.PRE_VOTE_RESPONSE, m.from(), parts.roles.term(), false));
+    parts.outbox.send(answer(Message.Type.PRE_VOTE_RESPONSE, m.from(), parts.roles.term(), Answer.REFUSED));
   }
 
-  private Message answer(Message.Type type, long to, long term, boolean granted) {
+  private Message answer(Message.Type type, long to, long term, Answer answer) {
     long commit = parts.log.commit();
-    return parts.outbox.voteAnswer(type, to, term, granted, commit, parts.log.term(commit));
+    Message response = parts.outbox.voteAnswer(type, to, term, answer == Answer.GRANTED, commit, parts.log.term(commit));
+    return answer == Answer.CONDITIONAL ? response.asConditionalVote() : response;
+  }
+
+  private Answer answerOf(Message response) {
+    if (parts.log.lacks(response.commit(), response.logTerm()) && parts.rules.votesCompareCommits()) {
+      return Answer.REFUSED;
+    }
+    if (response.isConditionalVote()) {
+      return Answer.CONDITIONAL;
+    }
+    return response.isRejected() ? Answer.REFUSED : Answer.GRANTED;
   }
 
   void onPreVoteResponse(Message m) {
@@ -181,7 +212,7 @@ final class Election {
       return;
     }
     // A repeated request may turn a refusal into a grant.
-    preVotes.merge(m.from(), grants(m), Boolean::logicalOr);
+    preVotes.merge(m.from(), answerOf(m), BinaryOperator.maxBy(Answer::compareTo));
     switch (count(preVotes)) {
       case WON -> {
         if (mayCampaign()) {
@@ -200,7 +231,7 @@ final class Election {
   void onVoteResponse(Message m) {
     parts.log.learnCommit(m.commit(), m.logTerm());
     if (!votes.isEmpty()) {
-      votes.putIfAbsent(m.from(), grants(m));
+      votes.putIfAbsent(m.from(), answerOf(m));
       decide();
     }
   }
@@ -233,23 +264,21 @@ final class Election {
     OPEN
   }
 
-  private Outcome count(Map<Long, Boolean> answers) {
+  private Outcome count(Map<Long, Answer> answers) {
     int yes = 0;
+    int conditional = 0;
     int no = 0;
     for (long voter : parts.memberships.current().voters()) {
-      Boolean answer = answers.get(voter);
-      if (answer != null) {
-        if (answer) {
-          yes++;
-        } else {
-          no++;
-        }
-      }
+      Answer answer = answers.get(voter);
+      yes += answer == Answer.GRANTED ? 1 : 0;
+      conditional += answer == Answer.CONDITIONAL ? 1 : 0;
+      no += answer == Answer.REFUSED ? 1 : 0;
     }
+    int voters = parts.memberships.current().voters().size();
     int quorum = parts.memberships.current().quorum();
-    if (yes >= quorum) {
+    if (yes >= quorum || (conditional > 0 && yes + conditional == voters)) {
       return Outcome.WON;
     }
-    return parts.memberships.current().voters().size() - no < quorum ? Outcome.LOST : Outcome.OPEN;
+    return no > 0 && voters - no - conditional < quorum ? Outcome.LOST : Outcome.OPEN;
   }
 }

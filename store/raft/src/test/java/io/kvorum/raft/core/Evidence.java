@@ -73,22 +73,22 @@ final class Evidence {
     if (member(m.from()).divergence != null && m.type() != Message.Type.REPAIR_REQUEST) {
       throw new Checker.Violation("exclusion: member " + m.from() + " sends " + m.type());
     }
-    if (m.type() == Message.Type.VOTE_RESPONSE && !m.isRejected()) {
+    if (m.type() == Message.Type.VOTE_RESPONSE && (!m.isRejected() || m.isConditionalVote())) {
       grantsByTerm.computeIfAbsent(m.term(), _ -> new ArrayList<>()).add(m);
     }
   }
 
   void elected(SimMember leader, long term) {
     Membership membership = leader.core.status().membership();
-    long votes =
+    List<Message> grants =
         grantsByTerm.getOrDefault(term, List.of()).stream()
             .filter(m -> m.to() == leader.id)
             .filter(m -> holds(leader.view, m.commit(), m.logTerm()) || isCut(leader.view, m))
-            .map(Message::from)
-            .distinct()
-            .count();
+            .toList();
+    long votes = grants.stream().filter(m -> !m.isRejected()).map(Message::from).distinct().count();
+    long withConditional = grants.stream().map(Message::from).distinct().count();
     require(
-        votes + 1 >= membership.quorum(),
+        votes + 1 >= membership.quorum() || withConditional + 1 >= membership.voters().size(),
         "votes: member " + leader.id + " lacks committed entries of its voters in term " + term);
   }
 

@@ -1,0 +1,91 @@
+package io.kvorum.raft.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.raft.HardState;
+import io.kvorum.raft.Membership;
+import io.kvorum.raft.Role;
+import java.util.List;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Elections among members that know that they have lost the end of their log. */
+class LostEndElectionTest {
+  private static final List<Long> IDS = List.of(1L, 2L, 3L);
+  private static final int LAST = 5;
+  private final ScriptCluster cluster = new ScriptCluster(Rules.RAFT);
+
+  private void pass(int ticks) {
+    for (int i = 0; i < ticks; i++) {
+      IDS.forEach(id -> cluster.node(id).core.tick());
+      cluster.stabilize();
+    }
+  }
+
+  private void start(List<Long> voters, List<Long> learners) {
+    Membership membership = new Membership(new TreeSet<>(voters), new TreeSet<>(learners));
+    IDS.forEach(id -> cluster.add(id, membership, 16, 200));
+    pass(50);
+    while (leaders().getFirst().durable.lastIndex() < LAST) {
+      leaders().getFirst().core.propose(List.of(new byte[] {1}), 0);
+      pass(2);
+    }
+  }
+
+  /** Restarts each member with the entries up to its index, as its WAL would. */
+  private void keep(long... lastIndexes) {
+    for (long id : IDS) {
+      TestMember member = cluster.node(id);
+      long kept = lastIndexes[(int) id - 1];
+      cluster.crash(id, -1);
+      if (kept < LAST) {
+        member.durable.loseAfter(kept);
+        member.hardState = new HardState(member.hardState.term() + id, 0, kept);
+      }
+      cluster.restart(id);
+    }
+  }
+
+  private List<ScriptCluster.Node> leaders() {
+    return IDS.stream()
+        .map(cluster::node)
+        .filter(member -> member.core.status().role() == Role.LEADER)
+        .toList();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"5,2,3", "4,2,3", "2,4,3", "3,3,2", "2,2,2"})
+  void aMajorityInDoubtElectsTheLongestLogOnlyWhenAllVotersRun(
+      long first, long second, long third) {
+    start(IDS, List.of());
+    keep(first, second, third);
+    long longest = Math.max(first, Math.max(second, third));
+    for (long absent : IDS) {
+      cluster.heal();
+      cluster.isolate(List.of(absent));
+      pass(60);
+      assertThat(leaders()).isEmpty();
+    }
+
+    cluster.heal();
+    pass(60);
+
+    assertThat(leaders()).hasSize(1);
+    for (long id : IDS) {
+      MemoryLog log = cluster.node(id).durable;
+      assertThat(log.term(longest)).isEqualTo(1);
+      assertThat(log.lastIndex()).isEqualTo(longest + 1);
+      assertThat(log.lostTerm()).isZero();
+    }
+  }
+
+  @Test
+  void theOnlyVoterDoesNotOverwriteWhatItsLearnersHave() {
+    start(List.of(1L), List.of(2L, 3L));
+    keep(2, LAST, LAST);
+    pass(60);
+    assertThat(leaders()).isEmpty();
+  }
+}
