@@ -198,8 +198,8 @@ final class Applier {
     try {
       Membership before = core.status().membership();
       boolean accepted = machine.applyMembership(entry, change, before.with(change));
-      if (accepted && before.voters().size() == 1) {
-        // A start with a damaged WAL needs a checkpoint that names a peer to ask.
+      if (accepted) {
+        // A start with a damaged or older WAL needs a checkpoint that names the peers to ask.
         timer.applied(CheckpointTimer.WORTHWHILE_BYTES);
       }
       core.applyMembership(change, accepted);
