@@ -97,7 +97,7 @@ func (a *administrator) outage(victims []*member) (end func()) {
 	}
 }
 
-// round makes mistakes on this many members, and undoes each before the next one.
+// round makes mistakes on this many members, and undoes each before the next one, unless the member has repaired it.
 //
 //  1. Sometimes the members retire WAL files, which older data directories would need.
 //  2. Mistakes hit the running victims until one exits.
@@ -188,7 +188,7 @@ func (a *administrator) try(m mistake, victims, members []*member) error {
 		if err != nil {
 			return err
 		}
-		attempts[i] = &attempt{w: a.world, mistake: m, member: v, source: source, logged: len(v.Log()), walFiles: v.dirs.walFiles()}
+		attempts[i] = &attempt{w: a.world, mistake: m, member: v, source: source, logged: len(v.Log())}
 		if attempts[i].before, err = fileStates(attempts[i].protected()); err != nil {
 			return err
 		}

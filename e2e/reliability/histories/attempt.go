@@ -13,6 +13,7 @@ import (
 
 const (
 	refusal = `"msg":"data directory refused"`
+	waiting = `"msg":"the repair of damaged data is waiting"`
 	// No client and no peer knows these ports.
 	hiddenClientPort, hiddenPeerPort = 2479, 2480
 	// A running member checks its directories once a second.
@@ -27,11 +28,11 @@ type attempt struct {
 	*member
 	w      *world
 	source directories // what the mistake uses instead of the member's directories
-	// The length of the member's log, its WAL files and the protected files, all before the mistake.
+	// The length of the member's log and the protected files, both before the mistake.
 	logged   int
-	walFiles []string
 	before   map[string]fileState
 	accepted bool // whether the member has started, and was right to do so
+	waited   bool // whether it has asked its peers for a checkpoint instead
 }
 
 // protected returns the directories in which no file may change unless the start is accepted.
@@ -65,15 +66,48 @@ func (t *attempt) awaitReaction() error {
 	case isolated:
 		return t.startIsolated()
 	}
+	walFiles := t.dirs.walFiles()
+	if t.kind == older && t.target == walOnly {
+		t.life.Add(1)
+	}
 	if err := t.w.start(t.member); err != nil {
 		return err
 	}
-	err := t.AwaitServing(backLimit)
-	if t.reaction() == serves || t.reaction() == replays && err == nil {
-		t.accepted = true
-		return err
+	if t.reaction() == mayWait {
+		return t.awaitServingOrWaiting()
 	}
-	return t.requireRefusal(t.Member, t.logged)
+	err := t.AwaitServing(backLimit)
+	t.accepted = t.reaction() == serves || t.reaction() == replays && err == nil
+	switch {
+	case !t.accepted:
+		return t.requireRefusal(t.Member, t.logged)
+	case err == nil && t.kind == older && t.target == walOnly:
+		return t.awaitSetAside(walFiles)
+	}
+	return err
+}
+
+func (t *attempt) awaitServingOrWaiting() (err error) {
+	for deadline := time.Now().Add(backLimit); time.Now().Before(deadline); {
+		if err = t.AwaitServing(pollPause); err == nil || !t.Running() {
+			t.accepted = true
+			return err
+		}
+		if t.waited = strings.Contains(t.Log()[t.logged:], waiting); t.waited {
+			return nil
+		}
+	}
+	return err
+}
+
+// awaitSetAside waits for the end of the WAL's repair.
+func (t *attempt) awaitSetAside(files []string) error {
+	for deadline := time.Now().Add(repairLimit); slices.ContainsFunc(t.dirs.walFiles(), func(f string) bool { return slices.Contains(files, f) }); time.Sleep(pollPause) {
+		if time.Now().After(deadline) || !t.Running() {
+			return fmt.Errorf("%s has not set its older WAL aside: %s", t.Name, t.Tail())
+		}
+	}
+	return nil
 }
 
 func (t *attempt) awaitExit() error {
@@ -120,7 +154,7 @@ func (t *attempt) requireRefusal(process *local.Member, logged int) error {
 	}
 	t.w.count("refused starts")
 	if t.reaction() == replays {
-		t.w.count("older data directories refused")
+		t.w.count("older directories refused")
 	}
 	return nil
 }
@@ -171,7 +205,11 @@ func (t *attempt) startIsolated() error {
 func (t *attempt) finish() error {
 	if t.accepted {
 		t.w.count("accepted starts")
-		return t.keepReplayedData()
+		return t.keepOlderDirectory()
+	}
+	if t.waited {
+		t.w.count("starts that wait for a checkpoint")
+		return t.keepIfRepaired()
 	}
 	if strings.Contains(t.Log()[t.logged:], `"msg":"repaired damaged data"`) {
 		return fmt.Errorf("%s has taken the mistake for damage: %s", t.Name, t.Tail())
@@ -183,12 +221,24 @@ func (t *attempt) finish() error {
 	return err
 }
 
-// keepReplayedData keeps an older data directory that has caught up and has then retired WAL files. Going back would be another mistake.
-func (t *attempt) keepReplayedData() error {
-	if t.kind != older || slices.Contains(t.dirs.walFiles(), t.walFiles[0]) {
+// keepIfRepaired keeps an older data directory that got a checkpoint just before the kill. The member has then written to its WAL.
+func (t *attempt) keepIfRepaired() error {
+	after, err := fileStates(t.protected())
+	if err != nil || !slices.ContainsFunc(changedFiles(t.before, after), func(path string) bool { return strings.HasPrefix(path, t.dirs.wal()) }) {
+		return err
+	}
+	return t.keepOlderDirectory()
+}
+
+// keepOlderDirectory keeps an older directory on which the member has run. Its own is now the older one, so the next mistake could roll back both.
+func (t *attempt) keepOlderDirectory() error {
+	if t.kind != older {
 		return nil
 	}
-	t.w.count("older data directories kept")
+	t.w.count("older " + string(t.target) + " directories kept")
+	if t.target == walOnly {
+		return errors.Join(os.RemoveAll(t.dirs.wal()), os.Rename(t.source.wal(), t.dirs.wal()), t.disk.sync())
+	}
 	if !t.dirs.separate {
 		if err := errors.Join(os.RemoveAll(t.source.wal()), os.Rename(t.dirs.wal(), t.source.wal())); err != nil {
 			return err

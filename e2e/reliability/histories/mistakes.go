@@ -26,8 +26,10 @@ type reaction string
 
 const (
 	refuses reaction = "refuses to start"
-	// The data directory is older, and the WAL may or may not reach back to it.
+	// One directory of the only member is older, and the other may or may not have all that it lacks.
 	replays reaction = "replays its WAL or refuses to start"
+	// All data directories are older, so a member whose WAL does not reach back to its own may find no peer with a newer checkpoint.
+	mayWait reaction = "starts or waits for a peer's checkpoint"
 	serves  reaction = "starts"
 	// The directories are empty or agree with each other, so no file reveals the mistake. Clients stay away, and the peers must take no harm.
 	isolated     reaction = "harms nobody"
@@ -41,6 +43,8 @@ type mistake struct {
 	kind    kind
 	target  target
 	running bool
+	// Whether it hits every member, and whether the cluster has only one.
+	hitsAll, alone bool
 }
 
 func (m mistake) String() string {
@@ -59,8 +63,12 @@ func (m mistake) reaction() reaction {
 		return exits
 	case m.kind == linked:
 		return serves
-	case m.kind == older && m.target == dataOnly:
+	case m.kind == older && m.alone:
 		return replays
+	case m.kind == older && m.hitsAll:
+		return mayWait
+	case m.kind == older:
+		return serves
 	case m.target == both && (m.kind == foreign || m.kind == swapped || m.leavesNothing()):
 		return isolated
 	}
@@ -79,6 +87,8 @@ func (s situation) admits(m mistake) bool {
 		return s.victims > 1
 	case m.kind == shared:
 		return s.running || s.victims < s.members // Somebody must be using the directory.
+	case m.kind == older && m.target == walOnly:
+		return s.running || s.victims == 1 // A cluster in which all WALs are older goes on without the writes that they lack.
 	case m.kind == older:
 		return s.running || m.target != both // Such a member has forgotten votes and entries, and cannot know it.
 	case m.leavesNothing():
@@ -104,7 +114,7 @@ func (d *mistakeDeck) draw(s situation) (mistake, bool) {
 	var all []mistake
 	for _, k := range mistakeKinds {
 		for _, t := range []target{dataOnly, walOnly, both} {
-			if m := (mistake{k, t, s.running}); s.admits(m) && (len(d.wanted) == 0 || slices.Contains(d.wanted, string(k))) {
+			if m := (mistake{k, t, s.running, s.victims == s.members, s.members == 1}); s.admits(m) && (len(d.wanted) == 0 || slices.Contains(d.wanted, string(k))) {
 				all = append(all, m)
 			}
 		}

@@ -177,7 +177,7 @@ public final class Server implements AutoCloseable {
         early.open(config, network, starting::listensOn);
         Telemetry.requireAuditLog(config);
       }
-      new DirectoryCheck(directory).beforeStart(config.cluster());
+      new DirectoryCheck(directory).beforeStart(config);
       directory.repairIdentity(repairs);
       Genesis genesis = new GenesisLoader(config, directory, network, firstStart).load();
       if (config.cluster().forceNew()) {

@@ -12,8 +12,9 @@ import java.util.TreeMap;
 
 /**
  * Tells contradictions from damage, and changes nothing. Damage destroys records, but it never
- * produces intact ones. Files that are intact and do not fit together come from different logs or
- * from different times, and only a person knows which of them count.
+ * produces intact ones. Files that are intact and do not fit together come from different logs, and
+ * only a person knows which of them count. Or they come from different times of one log, which a
+ * member can repair if it has peers.
  *
  * <p>The {@link StateCopy} names the last durable record by its offset and checksum, and each
  * file's header names the last record of the previous file. The checksums are chained, so finding
@@ -24,13 +25,12 @@ public final class LogAgreement {
   private static final String FOREIGN =
       ". They come from different members, or from copies that have both been used. Check"
           + " --data-dir, --wal-dir and their mounts";
-  private static final String OLDER_WAL =
-      ". The WAL was rolled back, or copied while the member was running. Put the current WAL back,"
-          + " or replace this member. If no other member has the data, start once with"
-          + " --force-new-cluster, which drops the missing entries";
-  private static final String OLDER_DATA =
+
+  /** The advice for a data directory that is older than its WAL, and that peers cannot replace. */
+  public static final String OLDER_DATA =
       ". The data directory is an earlier copy. Put the current one back, or put back the WAL that"
-          + " belongs to this copy. If neither exists, replace this member or restore a backup";
+          + " belongs to this copy. If neither exists, replace this member while the others have a"
+          + " quorum, or restore a backup";
 
   /** How a file relates to a record that it should have. */
   private enum Fit {
@@ -47,6 +47,25 @@ public final class LogAgreement {
   private final StateCopy copy;
   private final Optional<StateCopy.Content> known;
   private final List<Long> numbers;
+
+  /**
+   * How the WAL relates to the last record that the state copy knows.
+   *
+   * @param hasEnd whether it has that record, which proves that they belong together
+   * @param older the evidence that it is an earlier state of that log
+   */
+  public record Verdict(boolean hasEnd, Optional<String> older) {
+    static final Verdict UNPROVEN = new Verdict(false, Optional.empty());
+  }
+
+  /**
+   * What the headers say about a checkpoint.
+   *
+   * @param continued whether they show a file for each entry after it
+   * @param droppedIndex the log has deliberately dropped the entries up to this one, which the
+   *     checkpoint may lack
+   */
+  public record Reach(boolean continued, long droppedIndex) {}
 
   /** The files with an intact header, by their numbers. */
   private final NavigableMap<Long, Segment> files = new TreeMap<>();
@@ -68,28 +87,23 @@ public final class LogAgreement {
     }
   }
 
-  /**
-   * Refuses a WAL that is not the one of the state copy, or that is older.
-   *
-   * @return whether the WAL has the last record that the copy knows, which proves that they belong
-   *     together
-   */
-  public boolean requireSameLog() throws IOException {
+  /** Refuses a WAL that is not the one of the state copy. */
+  public Verdict requireSameLog() throws IOException {
     if (known.isEmpty() || numbers.isEmpty()) {
-      return false;
+      return Verdict.UNPROVEN;
     }
     StateCopy.State state = known.get().state();
     StateCopy.Mark mark = known.get().mark();
     boolean laterFileMissing = numbers.getLast() < state.sequence();
     Segment file = files.get(laterFileMissing ? numbers.getLast() : state.sequence());
     if (file == null) {
-      return false;
+      return Verdict.UNPROVEN;
     }
     boolean otherFile = !laterFileMissing && file.header().tag() != state.tag();
     // A repair writes the copy before it begins its file, or replaces its own unused one.
     if (mark.offset() == SegmentHeader.BYTES
         && (laterFileMissing || (otherFile && file.header().followsDamage()))) {
-      return false;
+      return Verdict.UNPROVEN;
     }
     Comparison found =
         compare(file, laterFileMissing ? Long.MAX_VALUE : mark.offset(), mark.chain());
@@ -97,18 +111,18 @@ public final class LogAgreement {
       throw new LogContradictionException(
           file.path() + " is not the WAL file that " + copy.path() + " describes" + FOREIGN);
     }
-    if (found.fit == Fit.ENDS_EARLIER && !copy.isForced()) {
-      // Damage leaves the commit mark ahead of the records. A file durably announces its successor
-      // before the state copy names that one.
-      long applied = CommitMark.read(disk, directory).index();
-      boolean proven = !laterFileMissing || !hasRepairedDamage(file);
-      if (proven && applied <= found.lastIndex) {
-        throw new LogContradictionException(
-            "the WAL file %s, which ends at entry %d, is older than %s, which knows entry %d%s"
-                .formatted(file.path(), found.lastIndex, copy.path(), mark.lastIndex(), OLDER_WAL));
-      }
+    // Damage leaves the commit mark ahead of the records. A file durably announces its successor
+    // before the state copy names that one.
+    if (found.fit == Fit.ENDS_EARLIER
+        && CommitMark.read(disk, directory).index() <= found.lastIndex
+        && !(laterFileMissing && hasRepairedDamage(file))) {
+      return new Verdict(
+          false,
+          Optional.of(
+              "the WAL file %s, which ends at entry %d, is older than %s, which knows entry %d"
+                  .formatted(file.path(), found.lastIndex, copy.path(), mark.lastIndex())));
     }
-    return found.fit == Fit.SAME;
+    return new Verdict(found.fit == Fit.SAME, Optional.empty());
   }
 
   /** A repair begins a file without announcing it in this one. Its damage is then still there. */
@@ -123,12 +137,8 @@ public final class LogAgreement {
     }
   }
 
-  /**
-   * Refuses a checkpoint from before the entries that the log has deliberately dropped.
-   *
-   * @return whether the headers show a file for each entry after the checkpoint
-   */
-  public boolean requireCheckpoint(long index, Path manifest) throws IOException {
+  /** Compares the start of the log with the checkpoint at this index. */
+  public Reach reach(long index) throws IOException {
     Segment oldest = numbers.isEmpty() ? null : files.get(numbers.getFirst());
     boolean reaches = oldest != null && oldest.header().baseIndex() <= index;
     long dropped =
@@ -140,12 +150,8 @@ public final class LogAgreement {
     for (Segment file : files.values()) {
       dropped = Math.max(dropped, file.header().reset() ? file.header().baseIndex() : 0);
     }
-    if (dropped > index) {
-      throw new LogContradictionException(
-          "the checkpoint %s, which ends at entry %d, is older than the WAL in %s, which begins after entry %d%s"
-              .formatted(manifest, index, directory, dropped, OLDER_DATA));
-    }
-    return reaches && files.size() == numbers.getLast() - numbers.getFirst() + 1;
+    return new Reach(
+        reaches && files.size() == numbers.getLast() - numbers.getFirst() + 1, dropped);
   }
 
   /** Refuses a state copy from before the oldest file, which an intact log would not need. */

@@ -17,6 +17,13 @@ public final class LogCorruptException extends IOException {
     this.offset = offset;
   }
 
+  /** Explains the same finding in other words. */
+  LogCorruptException(LogCorruptException found, String message) {
+    super(message);
+    this.file = found.file;
+    this.offset = found.offset;
+  }
+
   /** Describes a failure to read a file of the log as damage, or throws it if it proves none. */
   static LogCorruptException of(Path file, IOException failure) throws IOException {
     requireDamage(failure);

@@ -14,6 +14,9 @@ import java.util.Optional;
  *
  * <p>A log with a {@link StateCopy} also opens when it is damaged. Its files then stay as they are, and writing goes on in a new one. That file does
  * not continue the previous one, so readers without the copy refuse the log until the old files are dropped.
+ *
+ * <p>So does a log whose files are older than the copy. It takes the term and the vote from the copy, keeps the entries that the files have, and
+ * notes that it has {@link SegmentedLog#lostTerm lost entries}. The caller must refuse such a log if no peer can supply them.
  */
 final class LogOpener {
   /**
@@ -24,6 +27,9 @@ final class LogOpener {
   record Opened(
       MemoryTail tail, DiskIndex index, List<Segment> segments, HardState state, SegmentWriter.Position position, long lostTerm,
       Optional<LogCorruptException> damage) {}
+
+  private static final String LATER_ENTRIES =
+      ". This member fetches the later entries from its peers. Writes that no voter has are lost as soon as all voters run";
 
   private LogOpener() {}
 
@@ -36,14 +42,12 @@ final class LogOpener {
     SpareFiles spares = new SpareFiles(directory, options);
     try {
       long checkpointIndex = volume.checkpointIndex().getAsLong();
-      if (copy.isPresent()) {
-        new LogAgreement(disk, directory, copy.get()).requireSameLog();
-      }
+      Optional<String> older = copy.isPresent() ? new LogAgreement(disk, directory, copy.get()).requireSameLog().older() : Optional.empty();
       Opened opened;
       try {
         opened = intact(directory, options, spares, copy, checkpointIndex);
       } catch (LogCorruptException damage) {
-        opened = salvage(directory, options, spares, copy.orElseThrow(() -> damage), checkpointIndex, damage);
+        opened = salvage(directory, options, spares, copy.orElseThrow(() -> damage), checkpointIndex, damage, older);
       }
       return new SegmentedLog(directory, options, volume, spares, opened, copy);
     } catch (IOException | RuntimeException e) {
@@ -99,18 +103,24 @@ final class LogOpener {
     }
   }
 
-  private static Opened salvage(Path directory, LogOptions options, SpareFiles spares, StateCopy copy, long checkpointIndex, LogCorruptException damage)
-      throws IOException {
+  private static Opened salvage(
+      Path directory, LogOptions options, SpareFiles spares, StateCopy copy, long checkpointIndex, LogCorruptException damage,
+      Optional<String> olderWal) throws IOException {
     Disk disk = options.disk();
     Optional<StateCopy.Content> read = new LogAgreement(disk, directory, copy).copyForRepair();
     if (read.isEmpty()) {
-      StateInference inference = new StateInference(copy.isForced());
-      DamagedLogScan.run(disk, directory, _ -> 0, inference);
-      read = inference.result(checkpointIndex);
+      read = infer(disk, directory, copy.isForced(), checkpointIndex);
     }
     StateCopy.Content known = read.orElseThrow(() -> damage);
     LogSalvage salvage = new LogSalvage(known, options);
-    List<Segment> segments = new ArrayList<>(DamagedLogScan.run(disk, directory, n -> n == known.state().sequence() ? known.state().tag() : 0, salvage));
+    List<Segment> segments = scan(disk, directory, known, salvage);
+    boolean lostEnd = salvage.hasLostEnd() || (olderWal.isPresent() && !copy.isForced() && salvage.lacksLastEntry(checkpointIndex));
+    // A forced start reports how many of the copy's entries it drops.
+    if (lostEnd && (!copy.isForced() || known.state().lostTerm() != 0)) {
+      known = withOwnEntries(known, disk, directory, checkpointIndex).orElse(known);
+      salvage = new LogSalvage(known, options);
+      segments = scan(disk, directory, known, salvage);
+    }
     MemoryTail tail = salvage.tail(checkpointIndex);
 
     CommitMark.Entry applied = CommitMark.read(disk, directory);
@@ -118,7 +128,7 @@ final class LogOpener {
     long commit = Math.clamp(Math.max(known.mark().commit(), holdsApplied ? applied.index() : 0), tail.baseIndex(), tail.lastIndex());
     HardState state = new HardState(salvage.state().term(), salvage.state().vote(), commit);
     long lostTerm = known.state().lostTerm();
-    if (salvage.hasLostEnd()) {
+    if (lostEnd) {
       // The leader may remember acknowledgements of the lost entries. A new term makes it step down.
       state = new HardState(state.term() + 1, 0, commit);
       lostTerm = Math.max(lostTerm, tail.lastTerm());
@@ -138,7 +148,56 @@ final class LogOpener {
         new StateCopy.Mark(SegmentHeader.BYTES, tail.lastIndex(), commit));
     SegmentWriter.Position position = SegmentWriter.begin(directory, options, spares, header, fileBytes, fileBytes);
     segments.add(position.segment());
-    return new Opened(tail, salvage.index(), segments, state, position, lostTerm, Optional.of(damage));
+    return new Opened(tail, salvage.index(), segments, state, position, lostTerm, Optional.of(olderWal.map(older -> new LogCorruptException(damage, older + LATER_ENTRIES)).orElse(damage)));
+  }
+
+  private static List<Segment> scan(Disk disk, Path directory, StateCopy.Content known, LogSalvage salvage) throws IOException {
+    return new ArrayList<>(DamagedLogScan.run(disk, directory, n -> n == known.state().sequence() ? known.state().tag() : 0, salvage));
+  }
+
+  private static Optional<StateCopy.Content> infer(Disk disk, Path directory, boolean forced, long checkpointIndex) throws IOException {
+    StateInference inference = new StateInference(forced);
+    DamagedLogScan.run(disk, directory, _ -> 0, inference);
+    return inference.result(checkpointIndex);
+  }
+
+  /**
+   * Replaces the entries that the copy names by those that the files have. Entries that no member has would hold up every election, and a log that
+   * has lost its end gains nothing by naming them. This also takes the entries back if a person puts the newer files in place after all.
+   *
+   * @return nothing if the files do not continue the checkpoint, or show that they had more entries themselves
+   */
+  private static Optional<StateCopy.Content> withOwnEntries(StateCopy.Content copy, Disk disk, Path directory, long checkpointIndex) throws IOException {
+    MemoryTail own;
+    long commit;
+    try {
+      RecoveredLog recovered = new RecoveredLog(0, SyncObserver.NONE);
+      new LogRecovery(disk, directory, recovered).run();
+      own = recovered.tail();
+      commit = recovered.state().commit();
+    } catch (LogCorruptException damaged) {
+      Optional<StateCopy.Content> inferred = infer(disk, directory, true, checkpointIndex);
+      if (inferred.isEmpty()) {
+        return inferred;
+      }
+      own = MemoryTail.of(0, inferred.get().state().terms(), inferred.get().mark().lastIndex());
+      commit = inferred.get().mark().commit();
+    }
+    if (SegmentHeader.sequences(disk, directory).isEmpty() || own.baseIndex() > checkpointIndex || CommitMark.read(disk, directory).index() > own.lastIndex()) {
+      return Optional.empty();
+    }
+    StateCopy.State state = copy.state();
+    MemoryTail named = MemoryTail.of(0, state.terms(), copy.mark().lastIndex());
+    // A later leader may have replaced the last entries of the files.
+    long first = Math.max(own.baseIndex(), named.baseIndex());
+    for (long at = Math.min(own.lastIndex(), named.lastIndex()); at > first && own.term(at) != named.term(at); at--) {
+      own.truncate(at - 1, own.term(at - 1));
+    }
+    long lostTerm = Math.max(state.lostTerm(), named.lastTerm());
+    return Optional.of(
+        new StateCopy.Content(
+            new StateCopy.State(state.term(), state.vote(), lostTerm, state.sequence(), state.tag(), state.fileBytes(), own.termStarts()),
+            new StateCopy.Mark(Long.MAX_VALUE, own.lastIndex(), commit), false));
   }
 
   private static void deleteSpares(Disk disk, Path directory) throws IOException {

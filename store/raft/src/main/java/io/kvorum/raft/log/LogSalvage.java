@@ -19,6 +19,7 @@ final class LogSalvage implements DamagedLogScan.Visitor {
   private final SyncObserver observer;
   private final DiskIndex index = new DiskIndex();
   private long placedIndex;
+  private long lastFoundIndex;
   private long oldestBase = Long.MAX_VALUE;
   private long lastSequenceWithEntries;
   private boolean gapAfterLastEntry;
@@ -69,7 +70,10 @@ final class LogSalvage implements DamagedLogScan.Visitor {
       if (beyondMark && at > tail.lastIndex() && term == tail.lastTerm()) {
         tail.extendWritten(at, term);
       }
-      counts |= at > tail.baseIndex() && at <= tail.lastIndex() && tail.term(at) == term;
+      if (at > tail.baseIndex() && at <= tail.lastIndex() && tail.term(at) == term) {
+        counts = true;
+        lastFoundIndex = Math.max(lastFoundIndex, at);
+      }
       RecordFormat.skipEntry(in);
     }
     if (!counts) {
@@ -104,7 +108,12 @@ final class LogSalvage implements DamagedLogScan.Visitor {
 
   /** Whether acknowledged entries may be lost beyond the last known one. */
   boolean hasLostEnd() {
-    return !copy.current() && (gapAfterLastEntry || !reachedEnd);
+    return (!copy.current() || copy.state().lostTerm() != 0) && (gapAfterLastEntry || !reachedEnd);
+  }
+
+  /** Whether neither the files nor the checkpoint have the last entry of the copy. */
+  boolean lacksLastEntry(long checkpointIndex) {
+    return tail.lastIndex() > Math.max(lastFoundIndex, checkpointIndex);
   }
 
   /** Whether an earlier salvage has begun this file, and no entry was written to it since. */

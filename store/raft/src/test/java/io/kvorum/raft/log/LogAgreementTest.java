@@ -81,19 +81,65 @@ final class LogAgreementTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 9})
-  void anOlderWalIsRefused(int later) throws IOException {
+  void anOlderWalKeepsTheVoteAndNamesOnlyItsOwnEntries(int later) throws IOException {
     write("a", 1, 1);
     Files.createDirectory(home.resolve("b"));
     copy(file("a", 1), file("b", 1));
     copy("a/committed", "b/committed");
-    write("a", 1, later);
+    write("a", 2, later);
     copy("a.state", "b.state");
-    assertRefused("b", "ends at entry 1, is older than");
+    for (int start = 0; start < 2; start++) {
+      try (SegmentedLog log = open("b")) {
+        assertThat(log.hardState()).isEqualTo(new HardState(3, 0, 1));
+        assertThat(log.lostTerm()).isEqualTo(2);
+        assertThat(log.last()).isEqualTo(new SegmentedLog.Position(1, 1));
+        assertThat(LogFixture.all(log)).hasSize(1);
+      }
+    }
+
+    // The newer files are put back.
+    copy("b.state", "a.state");
+    try (SegmentedLog log = open("a")) {
+      assertThat(log.hardState().term()).isEqualTo(4);
+      assertThat(LogFixture.all(log)).hasSize(1 + later);
+    }
+  }
+
+  @Test
+  void anOlderWalDropsTheEntriesThatALaterLeaderHasReplaced() throws IOException {
+    try (SegmentedLog log = open("a")) {
+      log.append(new HardState(1, 1, 1), entries(1, 1, 4, 10));
+      log.sync();
+      Files.createDirectory(home.resolve("b"));
+      copy(file("a", 1), file("b", 1));
+      log.append(new HardState(2, 2, 5), entries(2, 3, 5, 10));
+    }
+    copy("a.state", "b.state");
+    try (SegmentedLog log = open("b")) {
+      assertThat(log.damage().orElseThrow()).hasMessageContaining("ends at entry 4, is older than");
+      assertThat(log.last()).isEqualTo(new SegmentedLog.Position(1, 2));
+      assertThat(log.hardState()).isEqualTo(new HardState(3, 0, 1));
+    }
+  }
+
+  @Test
+  void aWalThatLacksOnlyAVoteIsInNoDoubt() throws IOException {
+    write("a", 1, 1);
+    Files.createDirectory(home.resolve("b"));
+    copy(file("a", 1), file("b", 1));
+    try (SegmentedLog log = open("a")) {
+      log.append(new HardState(2, 7, 1), List.of());
+    }
+    copy("a.state", "b.state");
+    try (SegmentedLog log = open("b")) {
+      assertThat(log.hardState()).isEqualTo(new HardState(2, 7, 1));
+      assertThat(log.lostTerm()).isZero();
+    }
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 9})
-  void anOlderWalOfAnyLengthIsRefusedAfterAReboot(int later) throws IOException {
+  void anOlderWalOfAnyLengthIsRecognizedAfterAReboot(int later) throws IOException {
     Path first = Path.of("/" + file("a", 1));
     Path state = Path.of("/state");
     for (int bytes = 0; bytes < 512; bytes += 8) {
@@ -110,9 +156,10 @@ final class LogAgreementTest {
       log.append(null, entries(1, 2, 1 + later, 1_000));
       log.sync();
       var rebooted = new StateCopyOptions(state, 2);
-      assertThatThrownBy(
-              () -> SegmentedLog.open(Path.of("/b"), options, LogVolume.UNLIMITED, rebooted))
-          .isInstanceOf(LogContradictionException.class);
+      var opened = SegmentedLog.open(Path.of("/b"), options, LogVolume.UNLIMITED, rebooted);
+      assertThat(opened.damage().orElseThrow()).hasMessageContaining("is older than");
+      assertThat(opened.lastIndex()).isEqualTo(1);
+      assertThat(opened.lostTerm()).isEqualTo(1);
     }
   }
 
@@ -128,7 +175,7 @@ final class LogAgreementTest {
     }
     var agreement =
         new LogAgreement(home.resolve("b"), new StateCopyOptions(home.resolve("b.state"), 1));
-    assertThat(agreement.requireCheckpoint(1, Path.of("MANIFEST"))).isFalse();
+    assertThat(agreement.reach(1)).isEqualTo(new LogAgreement.Reach(false, 0));
   }
 
   @Test

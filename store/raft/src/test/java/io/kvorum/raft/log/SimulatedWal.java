@@ -90,8 +90,8 @@ public final class SimulatedWal {
     long checkpointIndex = volume.checkpointIndex().getAsLong();
     if (checkpointIndex == 0) {
       agreement.requireCurrentCopy();
-    } else {
-      agreement.requireCheckpoint(checkpointIndex, Path.of("MANIFEST"));
+    } else if (agreement.reach(checkpointIndex).droppedIndex() > checkpointIndex) {
+      throw new AssertionError("a crash was taken for an older data directory");
     }
     log = SegmentedLog.open(DIRECTORY, options.withDisk(disk), volume, copyOptions());
   }

@@ -66,6 +66,34 @@ class WalRollTest {
   }
 
   @Test
+  void aLogThatAlsoLosesTheNewFileInThatPowerCutOpensAndKnowsWhatItMayLack() throws IOException {
+    Path second = DIRECTORY.resolve(SegmentHeader.fileName(2));
+    int withoutEndMark = 0;
+    for (int steps = 0; steps < 20; steps++) {
+      FaultDisk disk = new FaultDisk();
+      SegmentedLog log = filled(disk, 3);
+      log.append(null, entries(1, 4, 4, 1_000));
+      disk.stopAfter(steps);
+      long acknowledged = 3;
+      try {
+        acknowledged = log.sync();
+      } catch (IOException e) {
+        assertThat(disk.isStopped()).isTrue();
+      }
+      Random random = new Random(steps);
+      for (int cut = 0; cut < 20; cut++) {
+        FaultDisk after = disk.crash(random);
+        after.delete(second);
+        SegmentedLog opened = open(after, 2);
+        assertThat(texts(all(opened))).isEqualTo(texts(entries(1, 1, 3, 1_000)));
+        assertThat(acknowledged == 3 || opened.lostTerm() == 1).isTrue();
+        withoutEndMark += opened.damage().toString().contains("is older than") ? 1 : 0;
+      }
+    }
+    assertThat(withoutEndMark).isPositive();
+  }
+
+  @Test
   void aCheckpointDropsNoFileBeforeItsSuccessorIsDurable() throws IOException {
     FaultDisk disk = new FaultDisk().singleThreaded();
     LogOptions options = LogOptions.defaults().withSegmentBytes(4096, 4096).withDisk(disk);

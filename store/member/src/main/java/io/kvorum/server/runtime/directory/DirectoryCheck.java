@@ -42,10 +42,19 @@ import java.util.Set;
  *       checkpoint.
  *   <li>A WAL that lacks files or its end is opened in a dry run, because its repair could refuse.
  * </ol>
+ *
+ * <p>If one of two directories with a shared id is merely older, a member with peers repairs
+ * itself: Raft fetches the entries that the WAL lacks, and {@link StoreOpener} fetches a store that
+ * the WAL continues. Any other member is refused if it would lose entries.
  */
 public final class DirectoryCheck {
   /** Larger entries are not parsed, because they are no announcements. */
   private static final int ANNOUNCEMENT_BYTES_MAX = 16 << 10;
+
+  private static final String OLDER_WAL =
+      ". The WAL was rolled back, or copied while the member was running. Put the current WAL back."
+          + " If it is lost, replace this member while the others have a quorum. Without one, start"
+          + " once with --force-new-cluster, which drops the missing entries";
 
   private final DataDirectory directory;
   private final WalIdentity identity;
@@ -60,7 +69,7 @@ public final class DirectoryCheck {
   }
 
   /** Returns nothing for a store without a readable manifest, which {@link StoreOpener} judges. */
-  private static Optional<RevisionLog.Manifest> readCheckpoint(Path store) throws IOException {
+  static Optional<RevisionLog.Manifest> readCheckpoint(Path store) throws IOException {
     try {
       return Optional.of(ReadOnlyRevisionLog.readCheckpoint(store));
     } catch (StoreCorruptException damaged) {
@@ -72,17 +81,19 @@ public final class DirectoryCheck {
   public void beforeReading() throws IOException, DataDirectory.RefusedException {
     var _ =
         requireOwnWal(
+            identity.verify(),
             new LogAgreement(directory.log(), WalDamage.stateCopy(directory.member(), true)));
   }
 
-  public void beforeStart(ServerConfig.Cluster options)
+  public void beforeStart(ServerConfig config)
       throws IOException, DataDirectory.RefusedException, StartException {
+    ServerConfig.Cluster options = config.cluster();
     if (genesis.isEmpty()) {
       if (DataDirectory.hasStarted(directory.member().getParent())) {
         throw new DataDirectory.RefusedException(
             directory.member()
-                + " has lost both copies of the file genesis; put one back, or replace this"
-                + " member",
+                + " has lost both copies of the file genesis. Put one back from any copy of this"
+                + " directory, or replace this member",
             DataState.DAMAGED);
       }
       beforeReading();
@@ -96,38 +107,72 @@ public final class DirectoryCheck {
     boolean forced = options.forceNew() && ForceGuard.of(options, self, directory).isFirstUse();
     StateCopyOptions copy = WalDamage.stateCopy(directory.member(), forced);
     LogAgreement agreement = new LogAgreement(directory.log(), copy);
-    boolean hasEnd = requireOwnWal(agreement);
+    boolean paired = identity.verify();
+    LogAgreement.Verdict wal = requireOwnWal(paired, agreement);
     if (forced) {
       identity.requireNoOtherOwner();
+    } else if (!paired && wal.older().isPresent()) {
+      throw new DataDirectory.RefusedException(wal.older().get() + OLDER_WAL);
     }
-    if (checkpoint.isEmpty() || StoreDirectory.lacksManifest(directory.store())) {
+    boolean peersCanRepair =
+        paired && !forced && !StoreOpener.peerUrls(config, directory, genesis.get()).isEmpty();
+    boolean hasManifest =
+        checkpoint.isPresent() && !StoreDirectory.lacksManifest(directory.store());
+    long index = checkpoint.map(RevisionLog.Manifest::index).orElse(0L);
+    LogAgreement.Reach reach = agreement.reach(index);
+    if (reach.droppedIndex() > index && peersCanRepair) {
+      // A WAL that cannot be opened must be refused before the store is replaced.
+      dryRun(copy, Long.MAX_VALUE).close();
+      return;
+    }
+    if (!hasManifest) {
       // A store that was lost looks like one from before the first checkpoint, but its state copy
       // is current.
       agreement.requireCurrentCopy();
-      if (checkpoint.isEmpty() || hasEnd) {
-        return;
-      }
-    } else if (agreement.requireCheckpoint(
-            checkpoint.get().index(), directory.store().resolve("MANIFEST"))
-        && hasEnd) {
+    } else if (reach.droppedIndex() > index) {
+      throw new DataDirectory.RefusedException(
+          directory.store()
+              + ": "
+              + olderStore(index, directory, reach)
+              + LogAgreement.OLDER_DATA);
+    }
+    if (checkpoint.isEmpty() || (wal.hasEnd() && (reach.continued() || !hasManifest))) {
       return;
     }
-    long index = checkpoint.get().index();
-    LogOptions dryRun = LogOptions.defaults().withDisk(new DryRunDisk(new FileDisk()));
-    LogVolume volume = new LogVolume(Long.MAX_VALUE, () -> false, () -> index, () -> 0);
-    try (SegmentedLog log = SegmentedLog.open(directory.log(), dryRun, volume, copy)) {
-      if (!forced
-          && log.firstIndex() <= index + 1
-          && members().view().members().keySet().equals(Set.of(self))) {
-        WalDamage.requireEntriesOrPeers(log, index);
+    try (SegmentedLog log = dryRun(copy, index)) {
+      if (!forced) {
+        requireEntriesOrPeers(log, index, wal);
       }
     }
   }
 
-  private boolean requireOwnWal(LogAgreement agreement)
+  static String olderStore(long index, DataDirectory directory, LogAgreement.Reach reach) {
+    return "the checkpoint, which ends at entry %d, is older than the WAL in %s, which begins after entry %d"
+        .formatted(index, directory.log(), reach.droppedIndex());
+  }
+
+  private SegmentedLog dryRun(StateCopyOptions copy, long checkpointIndex) throws IOException {
+    LogOptions options = LogOptions.defaults().withDisk(new DryRunDisk(new FileDisk()));
+    LogVolume volume = new LogVolume(Long.MAX_VALUE, () -> false, () -> checkpointIndex, () -> 0);
+    return SegmentedLog.open(directory.log(), options, volume, copy);
+  }
+
+  private void requireEntriesOrPeers(SegmentedLog log, long index, LogAgreement.Verdict wal)
+      throws IOException, DataDirectory.RefusedException, StartException {
+    Set<Long> self = Set.of(genesis.orElseThrow().memberId());
+    var view = members().view();
+    // A learner cannot end the doubt of the only voter, because it never leads.
+    if (wal.older().isPresent() && log.lostTerm() != 0 && view.membership().voters().equals(self)) {
+      throw new DataDirectory.RefusedException(wal.older().get() + OLDER_WAL);
+    }
+    if (log.firstIndex() <= index + 1 && view.members().keySet().equals(self)) {
+      WalDamage.requireEntriesOrPeers(log, index);
+    }
+  }
+
+  private LogAgreement.Verdict requireOwnWal(boolean paired, LogAgreement agreement)
       throws IOException, DataDirectory.RefusedException {
-    boolean paired = identity.verify();
-    boolean hasEnd = agreement.requireSameLog();
+    LogAgreement.Verdict verdict = agreement.requireSameLog();
     if (!paired) {
       ReadOnlyLog wal = ReadOnlyLog.open(directory.log());
       if (wal.lastIndex() >= wal.firstIndex()
@@ -138,7 +183,7 @@ public final class DirectoryCheck {
         requireFittingEntries(wal, checkpoint.get());
       }
     }
-    return hasEnd;
+    return verdict;
   }
 
   private void requireFittingEntries(ReadOnlyLog wal, RevisionLog.Manifest saved)

@@ -5,12 +5,14 @@ import io.kvorum.files.CheckedFiles;
 import io.kvorum.files.FileErrors;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.StoreCorruptException;
 import io.kvorum.mvcc.segment.StoreDirectory;
 import io.kvorum.mvcc.segment.StoreSurvey;
 import io.kvorum.mvcc.segment.disk.NoSpaceException;
 import io.kvorum.mvcc.store.VersionedStore;
 import io.kvorum.protocol.internal.MachineState;
+import io.kvorum.raft.log.LogAgreement;
 import io.kvorum.raft.log.LogCorruptException;
 import io.kvorum.raft.log.LogReader;
 import io.kvorum.server.base.FileTrees;
@@ -39,8 +41,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Opens a member's store, and replaces it by another member's checkpoint if it cannot be repaired.
- * The WAL and the vote stay, so the member forgets nothing that it has acknowledged.
+ * Opens a member's store, and replaces it by another member's checkpoint if it cannot be repaired,
+ * or if it is so old that the WAL does not continue it. The WAL and the vote stay, so the member
+ * forgets nothing that it has acknowledged.
  *
  * <ol>
  *   <li>{@link StoreChecks} refuses intact files that disagree.
@@ -109,6 +112,7 @@ public final class StoreOpener {
       if (StoreDirectory.lacksManifest(directory.store()) && firstLogIndex(directory) > 1) {
         throw new StoreCorruptException(directory.store(), "the store's files are missing");
       }
+      requireContinued();
       MvccStore store = VersionedStore.open(directory.store(), options);
       earlier.ifPresent(
           stop ->
@@ -121,6 +125,21 @@ public final class StoreOpener {
     } catch (StoreCorruptException damage) {
       replace(damage, options);
       return VersionedStore.open(directory.store(), options);
+    }
+  }
+
+  /** {@link DirectoryCheck} has refused such a store unless the WAL is proven to be its own. */
+  private void requireContinued() throws IOException {
+    Optional<RevisionLog.Manifest> checkpoint = DirectoryCheck.readCheckpoint(directory.store());
+    if (checkpoint.isEmpty()) {
+      return;
+    }
+    long index = checkpoint.get().index();
+    var reach =
+        new LogAgreement(directory.log(), WalDamage.stateCopy(directory.member())).reach(index);
+    if (reach.droppedIndex() > index) {
+      throw new StoreCorruptException(
+          directory.store(), DirectoryCheck.olderStore(index, directory, reach));
     }
   }
 
