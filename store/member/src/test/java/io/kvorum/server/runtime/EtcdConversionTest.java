@@ -24,6 +24,7 @@ import io.kvorum.server.migrate.EtcdWalDirectory;
 import io.kvorum.server.migrate.EtcdWalWriter;
 import io.kvorum.server.runtime.directory.ConversionFiles;
 import io.kvorum.server.runtime.directory.DataDirectory;
+import io.kvorum.server.runtime.directory.Directories;
 import io.kvorum.server.runtime.directory.StartException;
 import io.kvorum.server.runtime.directory.WalLocation;
 import java.io.IOException;
@@ -290,7 +291,7 @@ final class EtcdConversionTest {
     Files.createSymbolicLink(link, Files.move(link, home.resolve("elsewhere")));
     convert(FailPoint.NONE);
     assertConverted();
-    assertThat(DataDirectory.hasLog(home.resolve("elsewhere"))).isTrue();
+    assertThat(Directories.hasLog(home.resolve("elsewhere"))).isTrue();
   }
 
   @Test

@@ -22,6 +22,7 @@ import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.GenesisFile;
 import io.kvorum.server.cluster.Member;
 import io.kvorum.server.runtime.directory.DataDirectory;
+import io.kvorum.server.runtime.directory.MemberMarker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -188,7 +189,7 @@ class DamagedFilesTest {
         .run(
             damaged -> {
               Files.write(marker, damaged);
-              DataDirectory.knownLog(root);
+              MemberMarker.of(root).knownLog();
               DataDirectory.open(root, null).close();
             });
     Path genesis = root.resolve("member/genesis");

@@ -25,6 +25,7 @@ import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.runtime.ProgressPorts;
 import io.kvorum.server.runtime.directory.DataDirectory;
+import io.kvorum.server.runtime.directory.Directories;
 import io.kvorum.server.runtime.directory.StagedDirectory;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -134,7 +135,7 @@ public final class RestoreCommand extends RepositoryCommand {
   }
 
   private JsonObject restore(Path dataDir, Genesis genesis) throws IOException, DataDirectory.RefusedException {
-    if (walDir != null && CheckedFiles.isDirectory(walDir) && DataDirectory.hasVisibleFiles(walDir)) {
+    if (walDir != null && CheckedFiles.isDirectory(walDir) && Directories.hasVisibleFiles(walDir)) {
       throw new DataDirectory.RefusedException("--wal-dir " + walDir + " is not empty");
     }
     try (Repository repository = destination.read(environment)) {

@@ -160,7 +160,7 @@ public final class ConversionFiles {
   /** Commits the staged store and log, which must be durable. */
   public void commit(Genesis genesis) throws IOException {
     new GenesisFile(staged()).write(genesis);
-    DataDirectory.markConverted(staged(), genesis, separateLog ? log : null);
+    new MemberMarker(staged()).markConverted(genesis, separateLog ? log : null);
     String note = "This member was converted from etcd, and has not compared its hash yet.\n";
     PrivateFiles.replace(staged().resolve(UNVERIFIED), note.getBytes(UTF_8));
     for (Path directory :
@@ -174,7 +174,7 @@ public final class ConversionFiles {
 
   /** Moves all files of a committed conversion that are not in their places yet. */
   public void finish() throws IOException, DataDirectory.RefusedException {
-    DirectoryLock lock = DataDirectory.lock(root, member.resolve("lock"));
+    DirectoryLock lock = DirectoryLocks.lockMember(root);
     try (lock) {
       requireSameLog();
       new EtcdDirectoryGuard(root, log).guard();
@@ -197,7 +197,7 @@ public final class ConversionFiles {
 
   private void requireSameLog() throws IOException, DataDirectory.RefusedException {
     boolean markerMoved = !new MarkerFile(committed()).exists();
-    Path known = DataDirectory.logOf(markerMoved ? member : committed());
+    Path known = new MemberMarker(markerMoved ? member : committed()).knownLog();
     boolean same =
         known == null
             ? !separateLog

@@ -89,7 +89,7 @@ public final class DirectoryCheck {
       throws IOException, DataDirectory.RefusedException, StartException {
     ServerConfig.Cluster options = config.cluster();
     if (genesis.isEmpty()) {
-      if (DataDirectory.hasStarted(directory.member().getParent())) {
+      if (directory.marker().hasStarted()) {
         throw new DataDirectory.RefusedException(
             directory.member()
                 + " has lost both copies of the file genesis. Put one back from any copy of this"
@@ -102,7 +102,9 @@ public final class DirectoryCheck {
     long self = genesis.get().memberId();
     // A forced start with a token changes the cluster id in one file after the other.
     if (options.forceNewToken().isEmpty()) {
-      directory.requireIdentity(MemberIds.hex(genesis.get().clusterId()), MemberIds.hex(self));
+      directory
+          .marker()
+          .requireIdentity(MemberIds.hex(genesis.get().clusterId()), MemberIds.hex(self));
     }
     boolean forced = options.forceNew() && ForceGuard.of(options, self, directory).isFirstUse();
     StateCopyOptions copy = WalDamage.stateCopy(directory.member(), forced);
@@ -131,10 +133,7 @@ public final class DirectoryCheck {
       agreement.requireCurrentCopy();
     } else if (reach.droppedIndex() > index) {
       throw new DataDirectory.RefusedException(
-          directory.store()
-              + ": "
-              + olderStore(index, directory, reach)
-              + LogAgreement.OLDER_DATA);
+          directory.store() + ": " + olderStore(index, directory, reach) + LogAgreement.OLDER_DATA);
     }
     if (checkpoint.isEmpty() || (wal.hasEnd() && (reach.continued() || !hasManifest))) {
       return;
@@ -175,8 +174,7 @@ public final class DirectoryCheck {
     LogAgreement.Verdict verdict = agreement.requireSameLog();
     if (!paired) {
       ReadOnlyLog wal = ReadOnlyLog.open(directory.log());
-      if (wal.lastIndex() >= wal.firstIndex()
-          && !DataDirectory.hasStarted(directory.member().getParent())) {
+      if (wal.lastIndex() >= wal.firstIndex() && !directory.marker().hasStarted()) {
         throw identity.foreign("it has entries, but no member has run on that directory");
       }
       if (genesis.isPresent() && checkpoint.isPresent()) {

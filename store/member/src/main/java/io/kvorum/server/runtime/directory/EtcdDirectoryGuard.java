@@ -67,7 +67,7 @@ final class EtcdDirectoryGuard {
     boolean foreignWal = holdsEtcdWal(log);
     boolean defaultWal = holdsEtcdWal(member.resolve("wal"));
     boolean database = EtcdDatabase.holdsData(database());
-    if (ownData && foreignWal && !DataDirectory.hasLog(log)) {
+    if (ownData && foreignWal && !Directories.hasLog(log)) {
       throw new DataDirectory.RefusedException(
           "--wal-dir "
               + log

@@ -10,6 +10,7 @@ import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.log.LogVolume;
 import io.kvorum.raft.log.ReadOnlyLog;
 import io.kvorum.raft.log.SegmentedLog;
+import io.kvorum.server.cluster.GenesisFile;
 import io.kvorum.server.logging.Log;
 import java.io.Closeable;
 import java.io.IOException;
@@ -44,6 +45,7 @@ public final class FirstStart {
 
   private final Path root;
   private final Path member;
+  private final MemberMarker marker;
   private final Path log;
 
   /** The directories that did not exist before this start, the deepest first. */
@@ -53,6 +55,7 @@ public final class FirstStart {
   public FirstStart(Path root, Path walDirectory) {
     this.root = root;
     this.member = root.resolve("member");
+    this.marker = new MemberMarker(member);
     this.log = walDirectory == null ? member.resolve("log") : walDirectory;
     for (Path deepest : List.of(log, member.resolve("store"))) {
       for (Path path = deepest.toAbsolutePath();
@@ -67,18 +70,18 @@ public final class FirstStart {
   /** Removes what an earlier first start has left, and returns whether there was such a start. */
   public boolean removeLeftovers() throws IOException, DataDirectory.RefusedException {
     if (!DataDirectory.isMember(root)
-        || DataDirectory.hasStarted(root)
+        || marker.hasStarted()
         || new ConversionFiles(root, null, FailPoint.NONE).isInterrupted()) {
       return false;
     }
-    try (var _ = DataDirectory.lock(root, member.resolve(DataDirectory.LOCK))) {
-      if (DataDirectory.hasStarted(root)) {
+    try (var _ = DirectoryLocks.lockMember(root)) {
+      if (marker.hasStarted()) {
         return false;
       }
       // In a restored directory, this file would tie the member to the --wal-dir of that start.
       Files.deleteIfExists(member.resolve(WalDamage.STATE_COPY));
       // A WAL with an identity belongs to a member that has started.
-      if (!isBlank() || (new WalIdentity(member, log).exists() && DataDirectory.hasLog(log))) {
+      if (!isBlank() || (new WalIdentity(member, log).exists() && Directories.hasLog(log))) {
         return false;
       }
       try (var _ = lockWal(log)) {
@@ -110,15 +113,15 @@ public final class FirstStart {
       }
       return;
     }
-    if (DataDirectory.hasLog(log)
+    if (Directories.hasLog(log)
         || !CheckedFiles.exists(member.resolve(LostDataGuard.UNANNOUNCED))) {
       return;
     }
-    try (var _ = DataDirectory.lock(root, member.resolve(DataDirectory.LOCK))) {
-      Path old = Objects.requireNonNullElse(DataDirectory.knownLog(root), member.resolve("log"));
+    try (var _ = DirectoryLocks.lockMember(root)) {
+      Path old = Objects.requireNonNullElse(marker.knownLog(), member.resolve("log"));
       boolean own =
           old.equals(member.resolve("log")) || new EtcdDirectoryGuard(root, old).ownsWal();
-      if (own && DataDirectory.hasStarted(root) && new FirstStart(root, old).isBlank()) {
+      if (own && marker.hasStarted() && new FirstStart(root, old).isBlank()) {
         try (var _ = lockWal(old)) {
           moveBlankWal(old, guard);
         }
@@ -138,13 +141,13 @@ public final class FirstStart {
     }
     guard.requireAbsent();
     var _ = new WalIdentity(member, log).verify();
-    DataDirectory.make(log);
+    Directories.make(log);
     try (var _ = lockWal(log)) {
       guard.guard();
       delete(member, WalDamage.STATE_COPY::equals);
       SegmentedLog.open(log, LogOptions.defaults()).close();
     }
-    DataDirectory.noteLog(member, log);
+    marker.noteLog(log);
     delete(
         old,
         name ->
@@ -159,10 +162,10 @@ public final class FirstStart {
         || DirectoryLock.inode(wal).equals(DirectoryLock.inode(member))) {
       return () -> {};
     }
-    DirectoryLock lock = DataDirectory.lock(wal, wal.resolve(DataDirectory.LOCK));
+    DirectoryLock lock = DirectoryLocks.lockWal(wal);
     return () -> {
       try (lock) {
-        delete(wal, DataDirectory.LOCK::equals);
+        delete(wal, DirectoryLock.NAME::equals);
       }
     };
   }
@@ -174,7 +177,7 @@ public final class FirstStart {
         removeDirectories();
       } else if (!missing.isEmpty() && DataDirectory.isMember(root)) {
         // An empty directory would be in the way of the one that a person moves back.
-        try (var _ = DataDirectory.lock(root, member.resolve(DataDirectory.LOCK))) {
+        try (var _ = DirectoryLocks.lockMember(root)) {
           removeEmptyDirectories();
         }
       }
@@ -187,10 +190,10 @@ public final class FirstStart {
     if (DataDirectory.isMember(root)) {
       return;
     }
-    Path lock = member.resolve(DataDirectory.LOCK);
+    Path lock = member.resolve(DirectoryLock.NAME);
     if (CheckedFiles.exists(lock)) {
-      try (var _ = DataDirectory.lock(root, lock)) {
-        delete(member, MARKER_FILES.asMatchPredicate().or(DataDirectory.LOCK::equals));
+      try (var _ = DirectoryLocks.lockMember(root)) {
+        delete(member, MARKER_FILES.asMatchPredicate().or(DirectoryLock.NAME::equals));
       }
     }
     removeEmptyDirectories();
@@ -213,8 +216,8 @@ public final class FirstStart {
   public boolean isBlank() throws IOException, DataDirectory.RefusedException {
     boolean beganEmpty =
         CheckedFiles.exists(member.resolve(LostDataGuard.UNANNOUNCED))
-            || !DataDirectory.hasIdentity(root);
-    boolean walLost = DataDirectory.hasStarted(root) && !DataDirectory.hasLog(log);
+            || (!marker.namesMember() && new GenesisFile(member).read() == null);
+    boolean walLost = marker.hasStarted() && !Directories.hasLog(log);
     if (!beganEmpty || walLost || CheckedFiles.exists(member.resolve(LostDataGuard.LOST_DATA))) {
       return false;
     }

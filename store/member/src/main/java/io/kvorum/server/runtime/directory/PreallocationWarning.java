@@ -1,6 +1,12 @@
 package io.kvorum.server.runtime.directory;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * Warns about file systems on which preallocating a file reserves no space. If other programs fill
@@ -16,6 +22,25 @@ final class PreallocationWarning {
               + " qgroup limit)");
 
   private PreallocationWarning() {}
+
+  /** Returns at most one warning for each type of file system. */
+  static List<String> warnings(Path root, Path store, Path log) {
+    Map<String, String> places = new LinkedHashMap<>();
+    place(store, "the data directory " + root, places);
+    place(log, "the log in " + log, places);
+    return places.entrySet().stream()
+        .map(place -> warning(place.getKey(), place.getValue()))
+        .filter(Objects::nonNull)
+        .toList();
+  }
+
+  private static void place(Path directory, String what, Map<String, String> places) {
+    try {
+      places.putIfAbsent(Files.getFileStore(directory).type(), what);
+    } catch (IOException unknown) {
+      // Below a root that is no mount point, as in a chroot, nobody can say what file system it is.
+    }
+  }
 
   /**
    * Returns the warning, or null if the file system reserves space.

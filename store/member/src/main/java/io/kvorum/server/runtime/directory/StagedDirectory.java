@@ -65,7 +65,7 @@ public final class StagedDirectory implements AutoCloseable {
         FileTrees.delete(left);
       }
     }
-    Path staging = Files.isWritable(whole) || CheckedFiles.exists(whole) && !DataDirectory.isEmpty(whole) ? inside : beside;
+    Path staging = Files.isWritable(whole) || CheckedFiles.exists(whole) && !Directories.isEmpty(whole) ? inside : beside;
     StagedDirectory staged = new StagedDirectory(whole, staging);
     staged.open();
     return staged;
@@ -73,7 +73,7 @@ public final class StagedDirectory implements AutoCloseable {
 
   /** An attempt writes only into {@code member}, and no WAL. */
   private static void requireLeftover(Path left) throws IOException, DataDirectory.RefusedException {
-    if (CheckedFiles.list(left).stream().anyMatch(entry -> !entry.endsWith("member")) || DataDirectory.hasLog(left.resolve("member/log"))) {
+    if (CheckedFiles.list(left).stream().anyMatch(entry -> !entry.endsWith("member")) || Directories.hasLog(left.resolve("member/log"))) {
       throw new DataDirectory.RefusedException(left + " is needed for temporary files, but holds data that no restore or import has left there; move it away");
     }
   }

@@ -70,7 +70,7 @@ public final class StoreIdentity {
   boolean looksUnmounted() throws IOException {
     return (separateVolume || ofMember.filter(StoreOwner::separateVolume).isPresent())
         && !(CheckedFiles.exists(directory.store())
-            && DataDirectory.hasVisibleFiles(directory.store()));
+            && Directories.hasVisibleFiles(directory.store()));
   }
 
   /**

@@ -38,8 +38,8 @@ public record WalIdentity(Path member, Path log) {
   boolean verify() throws IOException, DataDirectory.RefusedException {
     Properties own = new MarkerFile(member).read();
     Properties found = read();
-    boolean started = DataDirectory.hasStarted(member.getParent());
-    if (found.isEmpty() || (!started && !DataDirectory.hasLog(log))) {
+    boolean started = new MemberMarker(member).hasStarted();
+    if (found.isEmpty() || (!started && !Directories.hasLog(log))) {
       return false;
     }
     boolean sameIds = IDS.stream().allMatch(key -> Objects.equals(own.get(key), found.get(key)));
@@ -67,7 +67,8 @@ public record WalIdentity(Path member, Path log) {
     if (!Files.isReadable(other.resolve(MarkerFile.NAME)) || Files.isSameFile(other, member)) {
       return;
     }
-    Path itsLog = Objects.requireNonNullElse(DataDirectory.logOf(other), other.resolve("log"));
+    Path itsLog =
+        Objects.requireNonNullElse(new MemberMarker(other).knownLog(), other.resolve("log"));
     if (DirectoryLock.inode(itsLog).equals(DirectoryLock.inode(log))) {
       throw new DataDirectory.RefusedException(
           "a forced start would replace the WAL in %s, which %s has used last. Give %s its own copy of the WAL, or move the other directory away"

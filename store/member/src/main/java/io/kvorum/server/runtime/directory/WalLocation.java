@@ -21,14 +21,14 @@ public final class WalLocation {
         && !named.toAbsolutePath().normalize().equals(etcdDefault.toAbsolutePath().normalize())) {
       return named;
     }
-    if (DataDirectory.hasLog(member.resolve("log")) && !DataDirectory.hasLog(etcdDefault)) {
+    if (Directories.hasLog(member.resolve("log")) && !Directories.hasLog(etcdDefault)) {
       return null;
     }
     boolean used =
         CheckedFiles.isDirectory(etcdDefault)
             && (CheckedFiles.isSymbolicLink(etcdDefault)
                 || MountPoints.contains(etcdDefault)
-                || DataDirectory.hasLog(etcdDefault)
+                || Directories.hasLog(etcdDefault)
                 || CheckedFiles.exists(etcdDefault.resolve(EtcdDirectoryGuard.WAL_GUARD)));
     return named != null || used ? etcdDefault : null;
   }

@@ -41,7 +41,7 @@ final class FirstStartTest {
   /** Returns whether a start with these directories leaves the first WAL in its place. */
   private boolean keepsWal(String dataDirectory, String walDirectory) throws Exception {
     new FirstStart(home.resolve(dataDirectory), home.resolve(walDirectory)).releaseBlankWal();
-    return DataDirectory.hasLog(home.resolve("wal"));
+    return Directories.hasLog(home.resolve("wal"));
   }
 
   @ParameterizedTest
@@ -49,7 +49,7 @@ final class FirstStartTest {
   void onlyAWalWithoutAVoteMoves(boolean votes) throws Exception {
     start(votes);
     assertThat(keepsWal("data", "other")).isEqualTo(votes);
-    assertThat(DataDirectory.hasLog(home.resolve("other"))).isEqualTo(!votes);
+    assertThat(Directories.hasLog(home.resolve("other"))).isEqualTo(!votes);
   }
 
   @ParameterizedTest
