@@ -160,7 +160,9 @@ final class Member implements AutoCloseable {
   }
 
   static StartException damaged(IOException damage) {
-    return new StartException("data is damaged; replace this member", damage.getMessage());
+    return new StartException(
+        "data is damaged; replace this member",
+        damage.getMessage() + ". Put the file back if it was moved, or " + StartException.REPLACE);
   }
 
   static Tokens tokens(ServerConfig config, SimpleTokens simple) throws StartException {

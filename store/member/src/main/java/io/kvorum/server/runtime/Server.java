@@ -117,7 +117,7 @@ public final class Server implements AutoCloseable {
       throw new StartException("cannot repair damaged data", damage.getMessage() + "; the repair needs a restart, which would drop all other members; start this member without --force-new-cluster");
     }
     if (!DataDirectory.isMember(config.dataDir())) {
-      throw new StartException("data is damaged; replace this member", config.dataDir() + " was deleted while the member was running");
+      throw new StartException("data is damaged; replace this member", config.dataDir() + " was deleted while the member was running. Put it back, or " + StartException.REPLACE);
     }
     try (ProgressPorts starting = ProgressPorts.begin(Activity.STARTING, System.getenv())) {
       return start(current, rootPassword, starting, Optional.of(damage));

@@ -187,6 +187,8 @@ public final class DataDirectory implements AutoCloseable {
       }
       LOGGER.warn("cannot record the identity of the WAL on a full disk; the next start tries again", "wal-dir", logDirectory.toString());
     }
+    // The locks can be renewed from now on, because this notes the files that identify the directories.
+    logGuard().check();
   }
 
   /** Whether this is the first start, or the member began empty or was converted and has not joined its cluster yet. */

@@ -93,7 +93,8 @@ public final class DirectoryCheck {
         throw new DataDirectory.RefusedException(
             directory.member()
                 + " has lost both copies of the file genesis. Put one back from any copy of this"
-                + " directory, or replace this member",
+                + " directory, or "
+                + StartException.REPLACE,
             DataState.DAMAGED);
       }
       beforeReading();

@@ -10,6 +10,7 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
 import java.util.Optional;
 
 /**
@@ -26,6 +27,14 @@ final class DirectoryLock implements WriteGuard, Closeable {
   private final Optional<Object> directoryInode;
   private Optional<Object> fileInode;
   private FileChannel channel;
+
+  /** The witness of {@link #renewOrCheck}, as it was while the first lock file was in place. */
+  private Optional<FileIdentity> witnessed = Optional.empty();
+
+  private boolean renewed;
+
+  /** A file system may give the inode of a deleted file to the next one. */
+  private record FileIdentity(Object inode, FileTime created) {}
 
   /** Takes the lock. A refusal names {@code shown} as the directory that is in use. */
   DirectoryLock(Path shown, Path file, boolean shared)
@@ -109,7 +118,26 @@ final class DirectoryLock implements WriteGuard, Closeable {
         && inode(file.getParent()).equals(directoryInode)
         && tryLock(false)) {
       old.close();
+      renewed = true;
     }
+  }
+
+  /**
+   * As {@link #check}, but survives the deletion of the lock file. The witness then shows that the
+   * directory was not emptied, so it must be a file that a running member never replaces.
+   */
+  synchronized void renewOrCheck(String witness) throws IOException {
+    Optional<FileIdentity> found =
+        CheckedFiles.attributes(file.resolveSibling(witness))
+            .map(attributes -> new FileIdentity(attributes.fileKey(), attributes.creationTime()));
+    if (found.isPresent() && found.equals(witnessed)) {
+      renewIfDeleted();
+    }
+    if (renewed && !found.equals(witnessed)) {
+      throw replaced(file.getParent());
+    }
+    check();
+    witnessed = found;
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.kvorum.files.CheckedFiles;
 import io.kvorum.server.runtime.directory.DataDirectory.RefusedException;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -14,6 +15,9 @@ import java.util.stream.Stream;
  * them.
  */
 final class DirectoryLocks implements Closeable {
+  /** A running member creates a deleted lock file again within this time, which is three checks. */
+  private static final long RENEWAL_MILLIS = 1_500;
+
   private final Path member;
   private final Path log;
   private final Path store;
@@ -42,7 +46,24 @@ final class DirectoryLocks implements Closeable {
    * Locks only the data directory, because the others may not exist yet. See {@link #lockParts}.
    */
   static DirectoryLocks exclusive(Path root, Path log) throws IOException, RefusedException {
+    Path member = root.resolve("member");
+    if (new WalIdentity(member, log).exists() && !(hasLockFile(member) && hasLockFile(log))) {
+      awaitRenewal();
+    }
     return new DirectoryLocks(root, log, lockMember(root));
+  }
+
+  private static boolean hasLockFile(Path directory) throws IOException {
+    return CheckedFiles.exists(directory.resolve(DirectoryLock.NAME));
+  }
+
+  private static void awaitRenewal() throws InterruptedIOException {
+    try {
+      Thread.sleep(RENEWAL_MILLIS);
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("stopped while waiting for the lock of the data directory");
+    }
   }
 
   static DirectoryLock lockMember(Path root) throws IOException, RefusedException {
@@ -88,7 +109,7 @@ final class DirectoryLocks implements Closeable {
   }
 
   void checkMember() throws IOException {
-    lock.check();
+    lock.renewOrCheck("genesis");
   }
 
   void checkMemberAndStore() throws IOException {
@@ -103,9 +124,12 @@ final class DirectoryLocks implements Closeable {
   void checkMemberAndLog() throws IOException {
     checkMember();
     if (log.equals(member.resolve("log"))) {
+      // The member repairs an emptied log, unless that may be a volume that is not mounted.
       logLock.renewIfDeleted();
+      logLock.check();
+    } else if (logLock != lock) {
+      logLock.renewOrCheck(WalIdentity.NAME);
     }
-    logLock.check();
   }
 
   @Override

@@ -76,9 +76,9 @@ final class EtcdDirectoryGuard {
               + ". If you have restored a snapshot there, move everything but snap and wal out of "
               + member
               + ". Otherwise, if this is the right directory, etcd was started on it and deleted"
-              + " this member's log. Replace this member or restore a backup. The data up to the"
-              + " last checkpoint is still in member/store; docs/troubleshooting.md says how to"
-              + " export it");
+              + " this member's log. Replace this member while the others have a quorum, or restore"
+              + " a backup. The data up to the last checkpoint is still in member/store;"
+              + " docs/troubleshooting.md says how to export it");
     }
     if (ownData && (foreignWal || defaultWal || database)) {
       throw new DataDirectory.RefusedException(mixture(foreignWal, defaultWal));
@@ -95,7 +95,8 @@ final class EtcdDirectoryGuard {
               + " holds data of etcd (member/wal), but its database "
               + database()
               + " is missing or empty. Mount its volume or put it back. If it is lost, start etcd"
-              + " once, which may rebuild it from the WAL, or replace this member");
+              + " once, which may rebuild it from the WAL, or "
+              + StartException.REPLACE);
     }
     if (foreignWal) {
       throw new DataDirectory.RefusedException(

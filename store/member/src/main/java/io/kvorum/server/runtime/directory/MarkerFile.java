@@ -73,7 +73,12 @@ final class MarkerFile {
   }
 
   DataDirectory.RefusedException damaged() {
-    return new DataDirectory.RefusedException("damaged marker file " + path, DataState.DAMAGED);
+    return new DataDirectory.RefusedException(
+        "damaged marker file "
+            + path
+            + ". Put it back from a recent copy of this directory, or "
+            + StartException.REPLACE,
+        DataState.DAMAGED);
   }
 
   private static byte[] withChecksum(String properties) {

@@ -76,7 +76,8 @@ public record MemberMarker(Path member) {
                 + part
                 + " exists, but not the marker file "
                 + marker
-                + "; put the whole directory back, or replace this member");
+                + "; put the whole directory back, or "
+                + StartException.REPLACE);
       }
     }
     reset();
@@ -122,7 +123,8 @@ public record MemberMarker(Path member) {
               + ", written by "
               + content.getProperty("created-by", "a newer version")
               + "; this version understands up to "
-              + FORMAT_OF_LEVEL_4);
+              + FORMAT_OF_LEVEL_4
+              + ", so start that version again");
     }
   }
 
@@ -226,8 +228,21 @@ public record MemberMarker(Path member) {
               + ", but "
               + log
               + found
-              + "; mount the missing volume, or set --wal-dir as before");
+              + "; mount the missing volume, or set --wal-dir as before"
+              + adviceForLostVolume(log));
     }
+  }
+
+  /** Names the file by which {@link #canRepairLog} knows that the volume is mounted. */
+  private String adviceForLostVolume(Path log) throws IOException, RefusedException {
+    boolean inside = knownLog() == null;
+    if ((inside && !log.equals(member.resolve("log")))
+        || !CheckedFiles.exists(member.resolve(WalDamage.STATE_COPY))) {
+      return ". If the log is lost, " + StartException.REPLACE;
+    }
+    return ". If that volume is lost, create the empty file "
+        + log.resolve(inside ? WalIdentity.NAME : EtcdDirectoryGuard.WAL_GUARD)
+        + ", and the member repairs itself from its peers";
   }
 
   /**

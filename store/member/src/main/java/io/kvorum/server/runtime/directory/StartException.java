@@ -9,6 +9,10 @@ public final class StartException extends Exception {
 
   public static final String REFUSED = "data directory refused";
 
+  /** The last resort, which ends the advice of a refusal. A replacement alone needs a quorum. */
+  public static final String REPLACE =
+      "replace this member while the others have a quorum. Without one, recover from another member or restore a backup (docs/troubleshooting.md)";
+
   private final String event;
 
   /**

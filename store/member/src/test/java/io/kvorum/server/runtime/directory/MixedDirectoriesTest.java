@@ -106,6 +106,11 @@ final class MixedDirectoriesTest {
   private void copy(String from, String to) throws IOException {
     for (Path file : walk(from)) {
       Files.copy(file, home.resolve(to).resolve(home.resolve(from).relativize(file)));
+      // A start waits for a while if a lock file is missing.
+      if (Files.exists(file.resolve("lock"))) {
+        Files.createFile(
+            home.resolve(to).resolve(home.resolve(from).relativize(file)).resolve("lock"));
+      }
     }
   }
 
@@ -291,6 +296,47 @@ final class MixedDirectoriesTest {
   }
 
   @Test
+  @Tag("integration")
+  void deletedLockFilesNeitherStopAMemberNorLetAnotherProcessIn() throws Exception {
+    try (Running member = new Running("a", "wal")) {
+      for (String value : List.of("1", "2")) {
+        Files.delete(home.resolve("a/member/lock"));
+        Files.delete(home.resolve("wal/lock"));
+        assertThatThrownBy(() -> DataDirectory.open(home.resolve("a"), home.resolve("wal")).close())
+            .hasMessageContaining("in use by another process");
+        assertThat(home.resolve("wal/lock")).exists();
+        member.put(value);
+      }
+      assertThat(member.server.failure()).isNotDone();
+
+      // A recursive deletion may begin with the lock file.
+      Files.delete(home.resolve("a/member/genesis"));
+      assertThat(member.server.failure().get(30, TimeUnit.SECONDS))
+          .hasStackTraceContaining("is not the directory that");
+    }
+    assertThat(get("a", "wal")).isEqualTo("2");
+  }
+
+  @Test
+  void aSingleMemberStartsOnAnOlderWalIfItsCheckpointHasEveryWrite() throws Exception {
+    put("a", "wal", "monday");
+    copy("wal", "monday");
+    put("a", "wal", "tuesday");
+    assertThat(get("a", "monday")).isEqualTo("tuesday");
+  }
+
+  @Test
+  void theAdviceForALostWalVolumeNeedsNoQuorum() throws Exception {
+    put("a", "wal", "1");
+    move("wal", "lost");
+    Files.createDirectory(home.resolve("wal"));
+    Path named = home.resolve("wal").resolve(EtcdDirectoryGuard.WAL_GUARD);
+    assertRefused("create the empty file " + named, "a", "wal");
+    Files.createFile(named);
+    assertThat(get("a", "wal")).isEqualTo("1");
+  }
+
+  @Test
   void aLinkedWalWhoseVolumeIsMissingIsNotRepaired() throws Exception {
     put("a", "", "1");
     move("a/member/log", "volume");
@@ -299,6 +345,10 @@ final class MixedDirectoriesTest {
     move("volume", "unmounted");
     Files.createDirectory(home.resolve("volume"));
     assertRefused("mount the missing volume", "a", "");
+    Path named = home.resolve("a/member/log").resolve(WalIdentity.NAME);
+    assertRefused("create the empty file " + named, "a", "");
+    Files.createFile(named);
+    assertThat(get("a", "")).isEqualTo("2");
   }
 
   @ParameterizedTest

@@ -24,9 +24,12 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
@@ -55,10 +58,12 @@ final class VolumeSnapshotsTest {
   private final List<String> clientUrls = ALL.stream().map(_ -> LoneMember.freeUrl()).toList();
   private final List<String> peerUrls = ALL.stream().map(_ -> LoneMember.freeUrl()).toList();
   private final Map<Integer, Server> running = new ConcurrentHashMap<>();
+  private final Set<Integer> candidates = new HashSet<>();
   private int maxWals = 5;
 
   /** Only the candidate campaigns, so that no race decides who leads. */
   private void start(int candidate, List<Integer> members) throws Exception {
+    candidates.add(candidate);
     try (var threads = Executors.newCachedThreadPool()) {
       List<Callable<Server>> starts = new ArrayList<>();
       members.forEach(member -> starts.add(() -> running.put(member, open(member, candidate))));
@@ -85,16 +90,26 @@ final class VolumeSnapshotsTest {
             "--initial-election-tick-advance=" + (member == candidate)));
   }
 
-  private void serve(int candidate) throws Exception {
-    start(candidate, ALL.stream().filter(member -> !running.containsKey(member)).toList());
+  private void serve() throws Exception {
+    start(memberWithMostEntries(), ALL);
+    awaitServing();
+  }
+
+  private void awaitServing() throws Exception {
     for (Server server : running.values()) {
       server.serving().get(40, SECONDS);
     }
   }
 
+  /**
+   * A leader tries to hand over for one election timeout, so only a candidate may be the leader.
+   */
   @AfterEach
   void stopAll() {
-    List.copyOf(running.keySet()).parallelStream().forEach(this::stop);
+    running.keySet().stream()
+        .sorted(Comparator.comparing(candidates::contains))
+        .forEach(this::stop);
+    candidates.clear();
   }
 
   private void stop(int member) {
@@ -216,12 +231,12 @@ final class VolumeSnapshotsTest {
   @Test
   @Timeout(value = 30, unit = TimeUnit.MINUTES)
   void snapshotsInAnyOrderComeBackWithEveryWriteThatAVolumeHas() throws Exception {
-    serve(0);
+    serve();
     snapshot(0);
     fill(300_000);
     snapshot(1);
     stopAll();
-    serve(1);
+    serve();
     snapshot(2);
     snapshot(3);
     fill(1_200_000);
@@ -242,7 +257,7 @@ final class VolumeSnapshotsTest {
       for (int i = 0; i < VOLUMES.size(); i++) {
         restore(VOLUMES.get(i), order.get(i));
       }
-      serve(memberWithMostEntries());
+      serve();
       int value = get(0);
       assertThat(value)
           .isGreaterThanOrEqualTo(
@@ -254,7 +269,7 @@ final class VolumeSnapshotsTest {
 
   @Test
   void aMajorityWithOlderWalsWaitsForTheMemberThatHasTheWrite() throws Exception {
-    serve(0);
+    serve();
     snapshot(0);
     snapshot(1);
     stopAll();
@@ -264,7 +279,8 @@ final class VolumeSnapshotsTest {
     start(0, List.of(0, 1));
     assertThatThrownBy(() -> running.get(0).serving().get(2, SECONDS))
         .isInstanceOf(TimeoutException.class);
-    serve(2);
+    start(2, List.of(2));
+    awaitServing();
     assertThat(ALL.stream().map(this::get)).containsOnly(1);
     for (String wal : List.of("wal0", "wal1")) {
       await(() -> Files.notExists(home.resolve(wal + "/0000000000000001.log")));
@@ -274,7 +290,7 @@ final class VolumeSnapshotsTest {
 
   @Test
   void theRightWalsBringBackEveryWriteUntilAllVotersHaveRun() throws Exception {
-    serve(0);
+    serve();
     snapshot(0);
     snapshot(1);
     stopAll();
@@ -286,35 +302,37 @@ final class VolumeSnapshotsTest {
       stop(member);
       restore("wal" + member, 1);
     }
-    serve(0);
+    serve();
     assertThat(ALL.stream().map(this::get)).containsOnly(1);
   }
 
   @Test
   void eitherDirectoryMayBeFromBeforeTheOldestWalFile() throws Exception {
     maxWals = 1;
-    serve(0);
+    serve();
     snapshot(0);
     stopAll();
-    serve(0);
+    serve();
     snapshot(1);
-    for (int i = 0; i < 200 && ALL.stream().anyMatch(this::hasFirstWalFile); i++) {
+    for (int i = 0; i < 7; i++) {
       fill(1 << 20);
     }
-    assertThat(ALL).noneMatch(this::hasFirstWalFile);
     put(KEY, "2");
+    assertThat(ALL.stream().map(this::get)).containsOnly(2);
+    // A shutdown truncates the WAL.
     stopAll();
+    assertThat(ALL).noneMatch(this::hasFirstWalFile);
     restore("data1", 0);
     restore("data2", 1);
     restore("wal0", 1);
-    serve(0);
+    serve();
     assertThat(ALL.stream().map(this::get)).containsOnly(2);
     assertThat(home.resolve("data2/member/store/set-aside")).isNotEmptyDirectory();
   }
 
   @Test
   void anOlderWalWithoutAProvenIdentityIsRefused() throws Exception {
-    serve(0);
+    serve();
     snapshot(0);
     snapshot(1);
     stopAll();
