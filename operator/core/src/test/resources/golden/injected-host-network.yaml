@@ -81,9 +81,9 @@ spec:
       name: "kvorum-metrics"
       protocol: "TCP"
     readinessProbe:
-      failureThreshold: 2
+      failureThreshold: 2147483647
       httpGet:
-        path: "/readyz"
+        path: "/readyz?once"
         port: 2381
         scheme: "HTTP"
       periodSeconds: 2

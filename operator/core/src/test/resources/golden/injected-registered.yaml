@@ -145,7 +145,7 @@ spec:
       name: "kvorum-metrics"
       protocol: "TCP"
     readinessProbe:
-      failureThreshold: 2
+      failureThreshold: 2147483647
       httpGet:
         path: "/livez?registered"
         port: 2382

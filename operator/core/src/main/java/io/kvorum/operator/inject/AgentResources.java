@@ -24,6 +24,9 @@ import java.util.stream.Stream;
  * such a quota, a limit only slows the agent. So the agent gets a limit only if all other
  * containers have one. It takes the largest of theirs, which is known to be admitted, clamped to
  * what the agent needs to start in a few seconds and to what it can use.
+ *
+ * <p>In a pod of the QoS class Guaranteed, the agent's requests equal its limits, or the whole pod
+ * would lose that class.
  */
 final class AgentResources {
   static final String STORAGE = "ephemeral-storage";
@@ -41,6 +44,8 @@ final class AgentResources {
               new Range("192Mi", "192Mi", "256Mi", "512Mi"),
               STORAGE,
               new Range("64Mi", "256Mi", "256Mi", "1Gi")));
+
+  private static final List<String> QOS_RESOURCES = List.of("cpu", "memory");
 
   private static final Comparator<Quantity> BY_AMOUNT =
       Comparator.comparing(Quantity::getNumericalAmount);
@@ -114,6 +119,9 @@ final class AgentResources {
                       new Quantity(
                           LimitRangeBounds.text(resource, BigDecimal.valueOf(storageBytes))))
                   : usual;
+          if (isGuaranteed(spec) && QOS_RESOURCES.contains(resource)) {
+            sizing.guarantee(resource, range);
+          }
           sizing.matchOtherContainers(spec, resource, range);
           LimitRangeBounds.of(resource, spec, ranges)
               .ifPresent(bounds -> sizing.fitInto(bounds, resource, range));
@@ -125,6 +133,34 @@ final class AgentResources {
             .build(),
         List.copyOf(sizing.problems),
         List.copyOf(sizing.reductions));
+  }
+
+  private static boolean isGuaranteed(PodSpec spec) {
+    return isGuaranteed(spec.getResources())
+        || Stream.concat(spec.getContainers().stream(), spec.getInitContainers().stream())
+            .allMatch(container -> isGuaranteed(container.getResources()));
+  }
+
+  /** A missing request defaults to its limit. */
+  private static boolean isGuaranteed(ResourceRequirements resources) {
+    for (String resource : QOS_RESOURCES) {
+      Optional<Quantity> limit = amount(resources, ResourceRequirements::getLimits, resource);
+      Optional<Quantity> request = amount(resources, ResourceRequirements::getRequests, resource);
+      if (limit.isEmpty() || BY_AMOUNT.compare(request.orElse(limit.get()), limit.get()) != 0) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /**
+   * Without a limit of its own, the agent does not take that of the other containers, because a
+   * whole CPU would then be reserved for it.
+   */
+  private void guarantee(String resource, Range range) {
+    Quantity request = requests.getOrDefault(resource, range.request());
+    Quantity enough = BY_AMOUNT.compare(request, range.floor()) < 0 ? range.minimum() : request;
+    requests.put(resource, limits.computeIfAbsent(resource, _ -> enough));
   }
 
   private void matchOtherContainers(PodSpec spec, String resource, Range range) {

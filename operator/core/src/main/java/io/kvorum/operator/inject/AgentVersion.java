@@ -12,6 +12,10 @@ record AgentVersion(String text) {
     return text.matches("0[.][1-5][.].*");
   }
 
+  boolean isBefore07() {
+    return text.matches("0[.][1-6][.].*");
+  }
+
   /** Returns the warning for a feature of 0.4.0 that an older agent does not have. */
   String ignores(String feature) {
     return feature

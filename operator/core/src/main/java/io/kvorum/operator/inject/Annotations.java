@@ -27,6 +27,9 @@ public final class Annotations {
   /** {@code true}: serializable reads of mirrored prefixes go on while the agent is cut off. */
   public static final String STALE_READS = Api.GROUP + "/stale-reads";
 
+  /** {@code true}: the agent's readiness probe keeps counting after its first success. */
+  public static final String CONTINUOUS_READINESS = Api.GROUP + "/continuous-readiness";
+
   /** Port on loopback where registered services answer to DNS, UDP and TCP; nowhere when absent. */
   public static final String DNS_PORT = Api.GROUP + "/dns-port";
 
@@ -57,7 +60,7 @@ public final class Annotations {
   private static final List<String> KNOWN =
       List.of(
           Declaration.INJECT_NAMESPACE, Declaration.PREFIXES, Declaration.REGISTER, MIRROR, PORT, METRICS_PORT, RESOURCES, STALE_READS, DNS_PORT, DNS, DNS_FALLBACK,
-          DNS_KEEP_EXPIRED, REGISTER_PORT, REGISTER_METADATA, REGISTER_READINESS, DRAIN_SECONDS, WARNINGS);
+          DNS_KEEP_EXPIRED, REGISTER_PORT, REGISTER_METADATA, REGISTER_READINESS, DRAIN_SECONDS, CONTINUOUS_READINESS, WARNINGS);
 
   private static final Pattern ODD_PREFIX = Pattern.compile("^[#\\[\"']|\\s");
   private static final Pattern SECOND_PAIR = Pattern.compile("\\s[-\\w.]+=");

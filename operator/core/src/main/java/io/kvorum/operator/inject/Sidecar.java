@@ -28,6 +28,7 @@ import io.kvorum.operator.desired.Images;
 import io.kvorum.operator.desired.MemberPod;
 import io.kvorum.operator.desired.PodConfig;
 import io.kvorum.operator.desired.Secrets;
+import io.kvorum.operator.plan.WriteRefusal;
 import io.kvorum.operator.workload.AgentSecret;
 import io.kvorum.operator.workload.Declaration;
 import io.kvorum.operator.workload.Workload;
@@ -66,6 +67,9 @@ record Sidecar(
   private static final String LABEL_MOUNT = "/etc/kvorum-pod";
   private static final String TMP = "/tmp";
 
+  /** How long an agent waits for its first registration during an outage. */
+  private static final int REGISTRATION_WAIT_SECONDS = 60;
+
   /** It lies in an emptyDir, which outlives the container, so a restarted agent finds what it has saved. */
   static final String DATA_DIR = TMP + "/copy";
 
@@ -94,8 +98,7 @@ record Sidecar(
         // The application waits for this probe, so it must not depend on the cluster. Ten minutes at a request of 50m are 30 CPU seconds.
         .withStartupProbe(probe(LIVE, 1, 5, 600))
         .withLivenessProbe(probe(LIVE, 10, 5, 6))
-        // A pod that can go on with old data is not taken from its callers because the cluster is away.
-        .withReadinessProbe(probe((survivesOutages() ? LIVE : "/readyz") + (hasHttpHooks() ? "?registered" : ""), 2, 3, 2))
+        .withReadinessProbe(readiness())
         .withLifecycle(registration.isEmpty() ? null : deregister())
         .withVolumeMounts(mount(CREDENTIALS, CREDENTIALS_MOUNT, true), mount(DATA, TMP, null))
         .addAllToVolumeMounts(hasHttpHooks() ? List.of(mount(LABEL, LABEL_MOUNT, true)) : List.of())
@@ -105,6 +108,31 @@ record Sidecar(
   /** Returns the port of an injected agent's probes, or empty if the user has written that container without one. */
   static Optional<Integer> probePort(Container agent) {
     return agent.getPorts().stream().filter(port -> PROBE_PORT.equals(port.getName())).findFirst().map(ContainerPort::getContainerPort);
+  }
+
+  /**
+   * The threshold makes the kubelet ignore failures after the first success, with an agent of any version. The kubelet forgets that success when it or the agent
+   * restarts, so an agent that knows {@code once} remembers it too.
+   */
+  private Probe readiness() {
+    boolean old = new AgentVersion(cluster.acceptedVersion()).isBefore07();
+    // An agent of 0.6.0 would wait for its registration for as long as the store refuses writes.
+    boolean delayed = old && hasHttpHooks() && refusesWrites();
+    List<String> query = new ArrayList<>();
+    if (hasHttpHooks() && !delayed) {
+      query.add("registered");
+    }
+    if (!old && !survivesOutages() && !wish.continuousReadiness()) {
+      query.add("once");
+    }
+    String path = (survivesOutages() ? LIVE : "/readyz") + (query.isEmpty() ? "" : "?" + String.join("&", query));
+    Probe probe = probe(path, 2, 3, wish.continuousReadiness() ? 2 : Integer.MAX_VALUE);
+    probe.setInitialDelaySeconds(delayed ? REGISTRATION_WAIT_SECONDS : null);
+    return probe;
+  }
+
+  private boolean refusesWrites() {
+    return cluster.readOnlyStandby() || cluster.known().condition("Degraded").filter(degraded -> WriteRefusal.isReason(degraded.reason())).isPresent();
   }
 
   /** A pod without keys of its own needs only the last known records, or only its first registration. */
@@ -223,7 +251,9 @@ record Sidecar(
   }
 
   private LifecycleHandler hook(String path) {
-    return new LifecycleHandlerBuilder().withNewHttpGet().withPath(path).withNewPort(probePort).addNewHttpHeader("Kvorum-Hook-Password", hookPassword).endHttpGet().build();
+    // The kubelet knows no address of a pod in the host's network, and would fail the hook.
+    String host = callers.isEmpty() ? null : "127.0.0.1";
+    return new LifecycleHandlerBuilder().withNewHttpGet().withHost(host).withPath(path).withNewPort(probePort).addNewHttpHeader("Kvorum-Hook-Password", hookPassword).endHttpGet().build();
   }
 
   List<Volume> volumes() {

@@ -21,7 +21,7 @@ import java.util.OptionalInt;
  */
 public record Wish(
     Declaration declaration, List<String> mirror, int port, OptionalInt metricsPort, ResourceRequirements resources, boolean staleReads, Dns dns,
-    Optional<Registration> registration) {
+    boolean continuousReadiness, Optional<Registration> registration) {
 
   /**
    * The DNS annotations.

@@ -77,7 +77,8 @@ public final class Wishes {
       problems.add(Annotations.STALE_READS + " needs at least one mirrored prefix");
     }
     return new Wish(
-        declaration, mirror, port, number(Annotations.METRICS_PORT, MIN_PORT, MAX_PORT), resources(), staleReads, dns(), registration(declaration));
+        declaration, mirror, port, number(Annotations.METRICS_PORT, MIN_PORT, MAX_PORT), resources(), staleReads, dns(),
+        flag(Annotations.CONTINUOUS_READINESS), registration(declaration));
   }
 
   private Wish.Dns dns() {

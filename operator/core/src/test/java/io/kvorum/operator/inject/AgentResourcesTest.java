@@ -69,7 +69,7 @@ class AgentResourcesTest {
             Pods.web(
                 "",
                 "  containers: [{name: web, image: a, resources: {limits: {memory: 1Gi, cpu:"
-                    + " 100m}}}]\n"),
+                    + " 100m}, requests: {cpu: 99m}}}]\n"),
             item.contains("Container, max") ? List.of() : ranges);
     Pod patched = Pods.patched(pod, new Namespace(ranges).decide(pod));
 
@@ -178,7 +178,7 @@ class AgentResourcesTest {
     Pod pod =
         Pods.web(
             "",
-            "  resources: {requests: {cpu: 1, memory: 1Gi}, limits: {cpu: 1, memory: 1Gi}}\n"
+            "  resources: {requests: {cpu: 1, memory: 1Gi}, limits: {cpu: 2, memory: 1Gi}}\n"
                 + "  containers: [{name: web, image: a, resources: {requests: {memory: 1Gi}}}]\n");
     Pod patched = Pods.patched(pod, new Namespace(List.of()).decide(pod));
 
@@ -187,7 +187,51 @@ class AgentResourcesTest {
     assertThat(patched.getSpec().getResources().getRequests())
         .isEqualTo(Map.of("cpu", new Quantity("1050m"), "memory", new Quantity("1216Mi")));
     assertThat(patched.getSpec().getResources().getLimits())
-        .isEqualTo(Map.of("cpu", new Quantity("2"), "memory", new Quantity("1536Mi")));
+        .isEqualTo(Map.of("cpu", new Quantity("3"), "memory", new Quantity("1536Mi")));
+  }
+
+  @ParameterizedTest(name = "{0} {1}")
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+                                   |                                         | 250m | 512Mi
+          cpu=100m,memory=256Mi    |                                         | 100m | 256Mi
+          cpu=2                    |                                         | 2    | 512Mi
+          {"limits":{"cpu":"0.5"}} |                                         | 0.5  | 192Mi
+                                   | {type: Container, min: {cpu: 300m}}     | 300m | 512Mi
+                                   | {type: Pod, max: {memory: 1280Mi}}      | 250m | 256Mi
+                                   | {type: Pod, max: {cpu: 2100m}}          | 100m | 512Mi
+                                   | {type: Container, maxLimitRequestRatio: {cpu: 3, memory: 1}} | 250m | 512Mi
+          """)
+  void aGuaranteedPodStaysGuaranteed(String asked, String item, String cpu, String memory) {
+    Pod pod =
+        Pods.web(
+            asked == null ? "" : "    kvorum.io/agent-resources: '" + asked + "'\n",
+            "  containers: [{name: web, resources: {limits: {cpu: 2, memory: 1Gi}, requests: {cpu:"
+                + " 2000m, memory: 1024Mi}}}]\n");
+    List<LimitRange> ranges = item == null ? List.of() : List.of(LimitRanger.range("few", item));
+    Pod patched = Pods.patched(pod, new Namespace(ranges).decide(pod));
+
+    ResourceRequirements agent = patched.getSpec().getInitContainers().getFirst().getResources();
+    assertThat(agent.getRequests())
+        .isEqualTo(agent.getLimits())
+        .isEqualTo(Map.of("cpu", new Quantity(cpu), "memory", new Quantity(memory)));
+  }
+
+  @Test
+  void aPodThatIsGuaranteedAsAWholeStaysSo() {
+    Pod pod =
+        Pods.web(
+            "",
+            "  resources: {requests: {cpu: 1, memory: 1Gi}, limits: {cpu: 1, memory: 1Gi}}\n"
+                + Pods.PLAIN);
+    ResourceRequirements whole =
+        Pods.patched(pod, new Namespace(List.of()).decide(pod)).getSpec().getResources();
+
+    assertThat(whole.getRequests())
+        .isEqualTo(whole.getLimits())
+        .isEqualTo(Map.of("cpu", new Quantity("1250m"), "memory", new Quantity("1536Mi")));
   }
 
   @Test

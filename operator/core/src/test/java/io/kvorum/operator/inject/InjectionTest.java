@@ -208,6 +208,7 @@ class InjectionTest {
         Arguments.of("kvorum.io/agent-port: many", "", "kvorum.io/agent-port must be a number from 1024 to 65535, not \"many\""),
         Arguments.of("kvorum.io/stale-reads: \"yes\"", "", "kvorum.io/stale-reads must be true or false, not \"yes\""),
         Arguments.of("kvorum.io/stale-reads: \"true\"\n    kvorum.io/mirror: \"\"", "", "kvorum.io/stale-reads needs at least one mirrored prefix"),
+        Arguments.of("kvorum.io/continuous-readiness: always", "", "kvorum.io/continuous-readiness must be true or false, not \"always\""),
         Arguments.of("kvorum.io/mirror: other/", "", "kvorum.io/mirror: \"other/\" is not part of kvorum.io/prefixes or services/"),
         Arguments.of("kvorum.io/agent-resources: memory=lots", "", "kvorum.io/agent-resources must be cpu=QUANTITY,memory=QUANTITY"),
         Arguments.of("kvorum.io/agent-resources: disk=1Gi", "", "kvorum.io/agent-resources must be cpu=QUANTITY,memory=QUANTITY"),

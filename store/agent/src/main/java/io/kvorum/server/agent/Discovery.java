@@ -32,10 +32,13 @@ final class Discovery implements MetricSource, AutoCloseable {
   private final List<MetricSource> sources = new ArrayList<>();
   private final Deque<AutoCloseable> parts = new ArrayDeque<>();
   private final List<Runnable> starts = new ArrayList<>();
+  private final ReadinessLatch latch;
   /** It is set before the poller starts and the ports open. */
   private Optional<PodLifecycle> pod = Optional.empty();
 
-  private Discovery() {}
+  private Discovery(ReadinessLatch latch) {
+    this.latch = latch;
+  }
 
   /**
    * Opens what there is to be.
@@ -43,7 +46,7 @@ final class Discovery implements MetricSource, AutoCloseable {
    * @throws IOException for a socket that cannot be had
    */
   static Discovery open(DiscoverySettings settings, Channel upstream, BooleanSupplier tlsFailed, EventLoops loops, ScheduledExecutorService timer, RandomGenerator random) throws IOException {
-    Discovery discovery = new Discovery();
+    Discovery discovery = new Discovery(new ReadinessLatch(Path.of(settings.controlSocket() + ".served"), Thread::startVirtualThread));
     try {
       discovery.openRegistration(settings, upstream, tlsFailed, loops, timer, random);
       return discovery;
@@ -75,7 +78,8 @@ final class Discovery implements MetricSource, AutoCloseable {
   }
 
   HttpHandler withPodRoutes(HttpHandler health) {
-    return pod.map(one -> one.around(health)).orElse(health);
+    HttpHandler latched = latch.around(health);
+    return pod.map(one -> one.around(latched)).orElse(latched);
   }
 
   /** Begins to register. */

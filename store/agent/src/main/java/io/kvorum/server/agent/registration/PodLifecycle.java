@@ -6,6 +6,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import io.kvorum.client.LimitedInput;
 import io.kvorum.client.registration.Reason;
 import io.kvorum.files.CheckedFiles;
+import io.kvorum.server.agent.registration.Registrar.Obstacle;
 import io.kvorum.server.agent.registration.Registrar.Progress;
 import io.kvorum.server.front.HttpHandler;
 import io.kvorum.server.front.HttpRequest;
@@ -89,8 +90,14 @@ public final class PodLifecycle {
       return false;
     }
     sinceNanos = nanos;
-    outage = progress == Progress.PENDING && registrar.hasOutage() && !tlsFailed.getAsBoolean();
-    return progress == Progress.STORED;
+    if (progress == Progress.STORED) {
+      return true;
+    }
+    Obstacle obstacle = registrar.obstacle();
+    // A store that has just come back from an outage is probably about to take the entry.
+    boolean refusesWrites = obstacle == Obstacle.WRITES && !outage;
+    outage = obstacle == Obstacle.OUTAGE && !tlsFailed.getAsBoolean();
+    return refusesWrites;
   }
 
   /** Adds the hooks to the health checks, and gives those the parameter {@code registered}. */

@@ -8,6 +8,7 @@ import io.kvorum.client.registration.Reason;
 import io.kvorum.client.registration.Registrant;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
+import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.server.agent.probe.ReadinessMonitor;
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.logging.Log;
@@ -168,14 +169,29 @@ public final class Registrar implements MetricSource, AutoCloseable {
     return registrant.isReady() ? wanted : Progress.UNWANTED;
   }
 
-  /** Blocks for one read. A store that refuses it has no outage. */
-  boolean hasOutage() {
+  /** Why the entry is not stored. */
+  enum Obstacle {
+    /** The store refuses the agent's user, or that user may not write the entry. */
+    ACCESS,
+    /** The store serves no read. */
+    OUTAGE,
+    /** The store serves reads, but is full, read-only or over a quota. */
+    WRITES
+  }
+
+  /** Blocks for one read, and for a transaction whose write is in the branch that is not taken. */
+  Obstacle obstacle() {
+    var store = KVGrpc.newBlockingStub(channel).withDeadlineAfter(5, TimeUnit.SECONDS);
+    Obstacle obstacle = Obstacle.OUTAGE;
     try {
-      RangeRequest read = RangeRequest.newBuilder().setKey(settings.key()).build();
-      var _ = KVGrpc.newBlockingStub(channel).withDeadlineAfter(5, TimeUnit.SECONDS).range(read);
-      return false;
+      var _ = store.range(RangeRequest.newBuilder().setKey(settings.key()).build());
+      obstacle = Obstacle.WRITES;
+      TxnRequest.Builder write = TxnRequest.newBuilder();
+      write.addFailureBuilder().getRequestPutBuilder().setKey(settings.key());
+      var _ = store.txn(write.build());
+      return obstacle;
     } catch (StatusRuntimeException e) {
-      return !Calls.isRefusal(e.getStatus());
+      return Calls.isRefusal(e.getStatus()) ? Obstacle.ACCESS : obstacle;
     }
   }
 

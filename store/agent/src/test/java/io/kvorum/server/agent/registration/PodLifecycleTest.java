@@ -12,6 +12,10 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.kvorum.client.ServiceEntry;
+import io.kvorum.protocol.etcdserverpb.AlarmRequest;
+import io.kvorum.protocol.etcdserverpb.AlarmType;
+import io.kvorum.protocol.etcdserverpb.KVGrpc;
+import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.server.agent.probe.ReadinessSettings;
 import io.kvorum.server.base.Await;
 import io.kvorum.server.front.EventLoops;
@@ -33,6 +37,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("integration")
 class PodLifecycleTest {
@@ -43,6 +50,8 @@ class PodLifecycleTest {
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
   private final List<Registrar> registrars = new ArrayList<>();
   private volatile Status store = Status.OK;
+  private volatile Status writes = Status.OK;
+  private String probe = "/livez";
   private boolean tlsFailed;
   private LoneMember member;
   private Registrar registrar;
@@ -57,6 +66,7 @@ class PodLifecycleTest {
   @AfterEach
   void stop() throws Exception {
     store = Status.OK;
+    writes = Status.OK;
     registrars.forEach(Registrar::close);
     timer.shutdownNow();
     loops.close();
@@ -100,6 +110,51 @@ class PodLifecycleTest {
     pod.poll(0);
     pod.poll(SECONDS.toNanos(60));
     assertThat(get("/readyz", "", Map.of("registered", List.of(""))).join()).isEqualTo(503);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"/livez", "/readyz"})
+  void aFullStoreHoldsAPodBackNoLongerThanAnOutage(String path) throws Exception {
+    var _ =
+        MaintenanceGrpc.newBlockingStub(member.channel)
+            .alarm(
+                AlarmRequest.newBuilder()
+                    .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+                    .setMemberID(1)
+                    .setAlarm(AlarmType.NOSPACE)
+                    .build());
+    probe = path;
+    startAgent();
+    Await.until("a ready application", () -> registrar.progress() == Registrar.Progress.PENDING);
+    assertThat(readyAt(0, 59, 60)).containsExactly(false, false, true);
+    assertThat(registrar.isRegistered()).isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "FAILED_PRECONDITION, true",
+    "RESOURCE_EXHAUSTED, true",
+    "UNAVAILABLE, true",
+    "PERMISSION_DENIED, false"
+  })
+  void onlyAMissingPermissionToWriteHoldsAPodBackForGood(Status.Code code, boolean ready)
+      throws Exception {
+    writes = code.toStatus();
+    startAgent();
+    Await.until("a ready application", () -> registrar.progress() == Registrar.Progress.PENDING);
+    assertThat(readyAt(0, 60, 600)).containsExactly(false, ready, ready);
+  }
+
+  @Test
+  void aStoreThatHasJustComeBackGetsTimeToTakeTheEntry() throws Exception {
+    store = Status.UNAVAILABLE;
+    writes = Status.UNAVAILABLE;
+    probe = "/readyz";
+    startAgent();
+    Await.until("a ready application", () -> registrar.progress() == Registrar.Progress.PENDING);
+    assertThat(readyAt(0, 60)).containsOnly(false);
+    store = Status.OK;
+    assertThat(readyAt(120, 180)).containsExactly(false, true);
   }
 
   @Test
@@ -187,7 +242,7 @@ class PodLifecycleTest {
     for (int second : seconds) {
       pod.poll(SECONDS.toNanos(second));
       assertThat(get("/livez", "", Map.of()).join()).isEqualTo(200);
-      ready.add(get("/livez", "", Map.of("registered", List.of(""))).join() == 200);
+      ready.add(get(probe, "", Map.of("registered", List.of(""))).join() == 200);
     }
     return ready;
   }
@@ -216,7 +271,7 @@ class PodLifecycleTest {
         @Override
         protected void checkedStart(ClientCall.Listener<R> listener, Metadata headers)
             throws StatusException {
-          Status status = store;
+          Status status = store.isOk() && !method.equals(KVGrpc.getRangeMethod()) ? writes : store;
           if (!status.isOk()) {
             throw status.asException();
           }
