@@ -930,6 +930,45 @@ webhooks:
       values:
         - shop
         - bank
+# Checks a changed pod template before its controller stops a pod for it. It changes no object.
+- name: workloads.kvorum.io
+  admissionReviewVersions: [v1]
+  clientConfig:
+    service:
+      name: "kvorum-operator"
+      namespace: "kvorum-system"
+      path: /workloads
+      port: 443
+  failurePolicy: Ignore
+  matchPolicy: Equivalent
+  sideEffects: None
+  timeoutSeconds: 5
+  rules:
+  - apiGroups: [apps]
+    apiVersions: [v1]
+    operations: [CREATE, UPDATE]
+    resources: [deployments, statefulsets, daemonsets]
+    scope: Namespaced
+  - apiGroups: [batch]
+    apiVersions: [v1]
+    operations: [CREATE, UPDATE]
+    resources: [cronjobs]
+    scope: Namespaced
+  matchConditions:
+  - name: asks-for-an-agent
+    expression: "'kvorum.io/inject' in object.spec.?jobTemplate.spec.orValue(object.spec).?template.metadata.labels.orValue({})"
+  - name: spec-has-changed
+    expression: oldObject == null || object.spec != oldObject.spec
+  namespaceSelector:
+    matchExpressions:
+    - key: kubernetes.io/metadata.name
+      operator: NotIn
+      values: ["kvorum-system"]
+    - key: kubernetes.io/metadata.name
+      operator: In
+      values:
+        - shop
+        - bank
 ---
 # Source: kvorum/templates/prometheusrule.yaml
 apiVersion: monitoring.coreos.com/v1

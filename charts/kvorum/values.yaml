@@ -78,8 +78,8 @@ priorityClassName: ""
 injection:
   enabled: true
   port: 8443         # Use 10250 or 443 if the API server cannot reach other ports, as on private GKE clusters.
-  # What happens to a pod that cannot get its agent, also while no operator pod responds.
-  # Ignore creates it without an agent, and Fail refuses it.
+  # What happens to a pod while no operator pod responds. Ignore creates it without an agent, and Fail refuses it.
+  # Fail also refuses a pod that cannot get its agent if its workload has no working pod to lose.
   failurePolicy: Ignore
   # Whether the operator evicts pods that have no working agent, so that their controllers create them again.
   repair: true

@@ -1,3 +1,16 @@
+{{- define "kvorum.injectedNamespaces" -}}
+namespaceSelector:
+  matchExpressions:
+  - key: kubernetes.io/metadata.name
+    operator: NotIn
+    values: [{{ .Release.Namespace | quote }}]
+  {{- with .Values.watchNamespaces }}
+  - key: kubernetes.io/metadata.name
+    operator: In
+    values:
+      {{- toYaml . | nindent 6 }}
+  {{- end }}
+{{- end -}}
 {{- include "kvorum.defaults" . -}}
 {{- if .Values.injection.enabled }}
 # Injects an agent into pods with the label kvorum.io/inject. The operator writes its CA into caBundle.
@@ -36,17 +49,37 @@ webhooks:
     matchExpressions:
     - key: kvorum.io/inject
       operator: Exists
-  namespaceSelector:
-    matchExpressions:
-    - key: kubernetes.io/metadata.name
-      operator: NotIn
-      values: [{{ .Release.Namespace | quote }}]
-    {{- with .Values.watchNamespaces }}
-    - key: kubernetes.io/metadata.name
-      operator: In
-      values:
-        {{- toYaml . | nindent 8 }}
-    {{- end }}
+  {{- include "kvorum.injectedNamespaces" . | nindent 2 }}
+# Checks a changed pod template before its controller stops a pod for it. It changes no object.
+- name: workloads.kvorum.io
+  admissionReviewVersions: [v1]
+  clientConfig:
+    service:
+      name: {{ include "kvorum.name" . | quote }}
+      namespace: {{ .Release.Namespace | quote }}
+      path: /workloads
+      port: 443
+  failurePolicy: Ignore
+  matchPolicy: Equivalent
+  sideEffects: None
+  timeoutSeconds: 5
+  rules:
+  - apiGroups: [apps]
+    apiVersions: [v1]
+    operations: [CREATE, UPDATE]
+    resources: [deployments, statefulsets, daemonsets]
+    scope: Namespaced
+  - apiGroups: [batch]
+    apiVersions: [v1]
+    operations: [CREATE, UPDATE]
+    resources: [cronjobs]
+    scope: Namespaced
+  matchConditions:
+  - name: asks-for-an-agent
+    expression: "'kvorum.io/inject' in object.spec.?jobTemplate.spec.orValue(object.spec).?template.metadata.labels.orValue({})"
+  - name: spec-has-changed
+    expression: oldObject == null || object.spec != oldObject.spec
+  {{- include "kvorum.injectedNamespaces" . | nindent 2 }}
 ---
 # Lets the operator write the caBundle of this webhook configuration only.
 apiVersion: rbac.authorization.k8s.io/v1

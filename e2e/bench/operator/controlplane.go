@@ -70,7 +70,7 @@ func (c *controlPlane) routeWebhook() {
 	const webhook = "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/kvorum-operator-kvorum-system"
 	measure.Must(c.call("DELETE", services+"/kvorum-operator", ""))
 	measure.Must(c.call("POST", services, fmt.Sprintf(`{"metadata":{"name":"kvorum-operator"},"spec":{"type":"ExternalName","externalName":%q}}`, c.host)))
-	measure.Must(c.call("PUT", webhook, strings.Replace(measure.Must(c.call("GET", webhook, "")), `"port":443`, fmt.Sprint(`"port":`, c.webhookPort), 1)))
+	measure.Must(c.call("PUT", webhook, strings.ReplaceAll(measure.Must(c.call("GET", webhook, "")), `"port":443`, fmt.Sprint(`"port":`, c.webhookPort))))
 }
 
 func (c *controlPlane) open(method, path, body string) (*http.Response, error) {

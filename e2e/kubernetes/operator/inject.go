@@ -227,14 +227,34 @@ func outside(w *world, p object) error {
 	return refused("another pod", err, "connection refused", "deadline exceeded")
 }
 
+// greedyYaml is a new workload, so its pod starts without the agent that it cannot get.
+const greedyYaml = `
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: greedy, namespace: market}
+spec:
+  selector: {matchLabels: {app: greedy}}
+  template:
+    metadata:
+      labels: {app: greedy, kvorum.io/inject: demo}
+      annotations: {kvorum.io/inject-namespace: demo, kvorum.io/prefixes: kept}
+    spec:
+      ` + podSecurity + `
+      containers:
+      - {name: app, image: "localhost/app:1", args: [wait], ` + appSecurity + `}
+`
+
 // refusedPod declares what is not allowed, and is told.
 func refusedPod(w *world, _ object) error {
 	asks := `, labels: {kvorum.io/inject: demo}, annotations: {kvorum.io/inject-namespace: demo, kvorum.io/prefixes: kept}`
-	if err := w.apply(waiter(market, "greedy", asks, "")); err != nil {
+	if err := refused("a pod without a controller", w.apply(waiter(market, "greedy", asks, "")), "does not allow the prefix kept"); err != nil {
 		return err
 	}
-	defer w.ctl("-n", market, "delete", "pod", "greedy", "--wait=false")
-	if err := w.told(market, "greedy", "WorkloadRefused"); err != nil {
+	if err := w.apply(greedyYaml); err != nil {
+		return err
+	}
+	defer w.ctl("-n", market, "delete", "statefulset", "greedy", "--wait=false")
+	if err := w.told(market, "greedy-0", "WorkloadRefused"); err != nil {
 		return err
 	}
 	if _, err := w.get("-n", market, "secret", "kvorum-agent-greedy"); !errors.Is(err, errNotFound) {

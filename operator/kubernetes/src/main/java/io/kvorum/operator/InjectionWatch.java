@@ -19,7 +19,7 @@ import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
-/** Tells, once each, of pods that ask for an agent and have none, or got it with warnings: by default, the webhook admits every pod. */
+/** Tells, once each, of pods that ask for an agent and have none, or got it with warnings. */
 public final class InjectionWatch {
   /** The cluster may be applied in the same breath as the pods that ask it; then its absence is not the reason any more. */
   static final Duration GRACE = Duration.ofSeconds(5);

@@ -31,6 +31,7 @@ import java.util.stream.Stream;
  *   <li>A dry run of the controller's next pod must return an agent. That tests the webhook, quotas
  *       and policies as the controller will meet them.
  *   <li>That agent must not be one that is seen to fail in other pods.
+ *   <li>The last ready pod stays while pods with a running agent are not ready.
  *   <li>The Eviction API enforces the pod's PodDisruptionBudget.
  *   <li>The cluster has at most one eviction per {@link #INTERVAL}. A workload's next eviction
  *       waits until a new pod is ready, or for {@link #SETTLE}.
@@ -220,6 +221,13 @@ public final class AgentRepair {
     if (!seen.withSecret().contains(workload)) {
       return Optional.of("a new pod could not start without its Secret");
     }
+    if (AgentState.ready(faulty(pods, seen.now()).getFirst())
+        && pods.stream().filter(AgentState::ready).count() == 1
+        && pods.stream()
+            .anyMatch(pod -> AgentState.phase(pod).equals("Running") && AgentState.started(pod))) {
+      return Optional.of(
+          "it is the last ready pod, so it stays until a pod with an agent is ready");
+    }
     Attempts earlier = attempts.get(workload);
     if (earlier == null) {
       return Optional.empty();
@@ -236,7 +244,7 @@ public final class AgentRepair {
                 + " evictions that brought no working agent; fix the cause, and delete one pod");
   }
 
-  private static Optional<OwnerReference> controller(Pod pod) {
+  static Optional<OwnerReference> controller(Pod pod) {
     return pod.getMetadata().getOwnerReferences().stream()
         .filter(owner -> Boolean.TRUE.equals(owner.getController()))
         .findFirst();

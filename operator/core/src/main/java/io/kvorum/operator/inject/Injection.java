@@ -94,7 +94,8 @@ public final class Injection {
       return new Outcome.Present();
     }
     Injection injection = new Injection(pod, namespace, reading.get());
-    Optional<RegisteredPort> port = injection.check(cluster, defaults);
+    injection.checkCluster(cluster);
+    Optional<RegisteredPort> port = injection.checkPod(defaults);
     if (!injection.problems.isEmpty()) {
       return new Outcome.Refused(Stream.concat(injection.problems.stream(), injection.warnings.stream()).toList());
     }
@@ -151,7 +152,7 @@ public final class Injection {
             pod.getMetadata().getLabels().containsKey(Sidecar.VERSION_LABEL), UUID.randomUUID().toString()));
   }
 
-  private Optional<RegisteredPort> check(Optional<KvorumCluster> cluster, Defaults defaults) {
+  private void checkCluster(Optional<KvorumCluster> cluster) {
     Declaration declaration = wish.declaration();
     if (cluster.isEmpty()) {
       problems.add(Verdict.none(declaration));
@@ -160,7 +161,22 @@ public final class Injection {
     } else if (unissued(cluster.get())) {
       problems.add("the cluster requires client certificates, which the operator issues only with tls.client.mode Managed");
     }
-    if (annotations(pod).containsKey(MIRROR_POD)) {
+  }
+
+  static boolean isStatic(Pod pod) {
+    return annotations(pod).containsKey(MIRROR_POD);
+  }
+
+  /** Returns what keeps the pod from getting an agent of any cluster. */
+  static List<String> mistakes(Pod pod, Defaults defaults) {
+    String namespace = pod.getMetadata().getNamespace();
+    Optional<Injection> injection = Wishes.read(pod, namespace).map(reading -> new Injection(pod, namespace, reading));
+    injection.ifPresent(one -> one.checkPod(defaults));
+    return injection.map(one -> one.problems).orElse(List.of());
+  }
+
+  private Optional<RegisteredPort> checkPod(Defaults defaults) {
+    if (isStatic(pod)) {
       problems.add("a static pod cannot get an agent");
     }
     if (spec().getOs() != null && "windows".equals(spec().getOs().getName())) {

@@ -1,6 +1,10 @@
 package io.kvorum.operator.inject;
 
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.LabelSelector;
 import io.fabric8.kubernetes.api.model.LimitRange;
+import io.fabric8.kubernetes.api.model.OwnerReference;
+import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.kvorum.operator.crd.KvorumCluster;
@@ -30,6 +34,16 @@ public interface InjectionContext {
   /** Returns the Secret with the name of the workload's, or empty if it cannot be read. */
   default Optional<Secret> agentSecret(Workload workload) {
     return Optional.empty();
+  }
+
+  /** Returns the owner, or empty if it cannot be read or is of a kind that is not known. */
+  default Optional<HasMetadata> controller(String namespace, OwnerReference reference) {
+    return Optional.empty();
+  }
+
+  /** Returns a bounded number of the selected pods. The lookup may throw. */
+  default List<Pod> pods(String namespace, LabelSelector selector) {
+    return List.of();
   }
 
   /** Returns the Job, or empty if it cannot be read. */

@@ -83,7 +83,7 @@ sealed interface Replacement {
     return pod;
   }
 
-  private static Pod from(HasMetadata controller, PodTemplateSpec template) {
+  static Pod from(HasMetadata controller, PodTemplateSpec template) {
     return new PodBuilder()
         .withNewMetadataLike(template.getMetadata())
         .withName(null)

@@ -75,7 +75,7 @@ class AgentRepairTest implements AgentRepair.Api {
   }
 
   @Test
-  void aWorkloadWhoseNewPodsAreNotReadyLosesItsOldOnesSlowly() {
+  void aWorkloadWhoseNewPodsAreNotReadyLosesItsOldOnesSlowlyAndKeepsTheLast() {
     controller("DaemonSet", "web", "");
     for (int i = 0; i < 5; i++) {
       add("web", false, RUNNING);
@@ -84,7 +84,8 @@ class AgentRepairTest implements AgentRepair.Api {
 
     run(Duration.ofMinutes(15));
 
-    assertThat(evictions).hasSize(5);
+    assertThat(evictions).hasSize(4);
+    assertThat(problems).singleElement().asString().contains("it is the last ready pod");
     assertEvictionsAreApart(AgentRepair.SETTLE);
   }
 

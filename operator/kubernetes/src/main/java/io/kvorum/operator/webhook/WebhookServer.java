@@ -28,6 +28,9 @@ public final class WebhookServer implements AutoCloseable {
   /** Path of the reviews. */
   public static final String PATH = "/inject";
 
+  /** Path of the reviews of workloads. An operator before 0.7.0 would take them for pods, but does not serve it. */
+  private static final String WORKLOADS_PATH = "/workloads";
+
   private static final Logger LOG = Logger.getLogger(WebhookServer.class.getName());
 
   /** As much as an API server takes for an object. */
@@ -94,7 +97,7 @@ public final class WebhookServer implements AutoCloseable {
   }
 
   private void take(HttpServerRequest request) {
-    if (request.method() != HttpMethod.POST || !request.path().equals(PATH)) {
+    if (request.method() != HttpMethod.POST || !(request.path().equals(PATH) || request.path().equals(WORKLOADS_PATH))) {
       end(request, NOT_FOUND, Buffer.buffer());
       return;
     }

@@ -5,19 +5,25 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.fabric8.kubernetes.api.model.LabelSelector;
+import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.operator.certificates.Authority;
 import io.kvorum.operator.certificates.Issuer;
 import io.kvorum.operator.certificates.Leaf;
 import io.kvorum.operator.certificates.Pem;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Examples;
 import io.kvorum.operator.desired.KubernetesJson;
+import io.kvorum.operator.inject.InjectionContext;
+import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.SecureRandom;
@@ -73,7 +79,8 @@ class WebhookServerTest {
     return """
         {"apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview", "request": {"uid": "u-1", "operation": "CREATE", "namespace": "shop",
           "object": {"apiVersion": "v1", "kind": "Pod",
-            "metadata": {"generateName": "web-", "labels": {"kvorum.io/inject": "%s"}, "annotations": {%s}},
+            "metadata": {"generateName": "web-", "ownerReferences": [{"kind": "ReplicaSet", "name": "web", "uid": "r", "controller": true}],
+              "labels": {"kvorum.io/inject": "%s"}, "annotations": {%s}},
             "spec": {"containers": [{"name": "web", "image": "web:1", "novelty": {"kept": true}}]}}}}
         """
         .formatted(cluster, annotations);
@@ -91,6 +98,25 @@ class WebhookServerTest {
       assertThat(refusal.at("/allowed").toString()).isEqualTo("false");
       assertThat(refusal.at("/status/message").asText()).startsWith("the pod cannot get its kvorum-agent: there is no KvorumCluster shop/other");
     }
+  }
+
+  @Test
+  void aPodWithoutAnAgentIsRefusedIfTheOtherPodsCannotBeRead() throws Exception {
+    InjectionContext unreadable =
+        new InjectionContext() {
+          @Override
+          public Optional<KvorumCluster> cluster(ClusterRef asked) {
+            return Optional.empty();
+          }
+
+          @Override
+          public List<Pod> pods(String namespace, LabelSelector selector) {
+            throw new KubernetesClientException("no answer");
+          }
+        };
+    byte[] answer = new Admission(unreadable, Examples.DEFAULTS, Admission.FailurePolicy.IGNORE).answer(review("kv", "").getBytes(StandardCharsets.UTF_8));
+
+    assertThat(JSON.readTree(answer).at("/response/allowed").toString()).isEqualTo("false");
   }
 
   @Test
@@ -118,7 +144,7 @@ class WebhookServerTest {
   }
 
   @Test
-  void aPodThatCannotBeHelpedIsAdmittedAsItIsWithAWarning() throws Exception {
+  void aPodOfAWorkloadWithNothingToLoseIsAdmittedAsItIsWithAWarning() throws Exception {
     Authority authority = Authority.create(ISSUER, "a", Instant.now());
     try (WebhookServer server = server()) {
       server.show(ISSUER.leaf(authority.signer(), LEAF, Instant.now(), Authority.LEAF_VALIDITY));

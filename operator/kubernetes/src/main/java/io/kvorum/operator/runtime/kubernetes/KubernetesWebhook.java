@@ -1,7 +1,11 @@
 package io.kvorum.operator.runtime.kubernetes;
 
 import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.LabelSelector;
 import io.fabric8.kubernetes.api.model.LimitRange;
+import io.fabric8.kubernetes.api.model.ListOptionsBuilder;
+import io.fabric8.kubernetes.api.model.OwnerReference;
+import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.admissionregistration.v1.MutatingWebhookConfiguration;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
@@ -38,6 +42,9 @@ public final class KubernetesWebhook implements WebhookObjects, InjectionContext
 
   /** Three of these come on top of the time for the cluster, within five seconds in all; there is an answer without each. */
   private static final RequestConfig QUICKER = quick(900);
+
+  /** The most pods that decide whether another may start without its agent. */
+  private static final long PODS_MAX = 250;
 
   private static final Logger LOG = Logger.getLogger(KubernetesWebhook.class.getName());
 
@@ -116,6 +123,22 @@ public final class KubernetesWebhook implements WebhookObjects, InjectionContext
   @Override
   public Optional<Job> job(String namespace, String name) {
     return read(Job.class, namespace, name);
+  }
+
+  @Override
+  public Optional<HasMetadata> controller(String namespace, OwnerReference reference) {
+    return Optional.ofNullable(PodEvictions.CONTROLLERS.get(reference.getApiVersion() + "/" + reference.getKind())).flatMap(kind -> read(kind, namespace, reference.getName()));
+  }
+
+  @Override
+  public List<Pod> pods(String namespace, LabelSelector selector) {
+    if (!known(namespace)) {
+      return List.of();
+    }
+    return client
+        .adapt(NamespacedKubernetesClient.class)
+        .withRequestConfig(QUICK)
+        .call(quick -> quick.pods().inNamespace(namespace).withLabelSelector(selector).list(new ListOptionsBuilder().withLimit(PODS_MAX).build()).getItems());
   }
 
   /** What cannot be read counts as absent. */

@@ -24,7 +24,7 @@ import java.util.function.Supplier;
 /** The requests with which {@link AgentRepair} replaces the pods of applications. */
 public final class PodEvictions implements AgentRepair.Api {
   private static final int TIMEOUT_MILLIS = 10_000;
-  private static final Map<String, Class<? extends HasMetadata>> CONTROLLERS =
+  static final Map<String, Class<? extends HasMetadata>> CONTROLLERS =
       Map.of(
           "apps/v1/ReplicaSet",
           ReplicaSet.class,

@@ -1,6 +1,7 @@
 package io.kvorum.operator.runtime.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.api.model.Container;
@@ -18,6 +19,8 @@ import io.fabric8.kubernetes.api.model.admissionregistration.v1.MutatingWebhook;
 import io.fabric8.kubernetes.api.model.admissionregistration.v1.MutatingWebhookConfiguration;
 import io.fabric8.kubernetes.api.model.admissionregistration.v1.WebhookClientConfigBuilder;
 import io.fabric8.kubernetes.api.model.apps.Deployment;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.fabric8.kubernetes.api.model.batch.v1.JobBuilder;
 import io.fabric8.kubernetes.api.model.events.v1.Event;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.ConfigBuilder;
@@ -53,7 +56,9 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -67,6 +72,7 @@ class InjectionIT extends ApiServerFixture {
   private static final AtomicInteger REVIEWS = new AtomicInteger();
 
   private static volatile Instant now = Instant.now();
+  private static volatile String counted = "";
   private static Vertx vertx;
   private static KubernetesClient operator;
   private static KubernetesWebhook objects;
@@ -91,7 +97,10 @@ class InjectionIT extends ApiServerFixture {
     Admission admission = new Admission(objects, DEFAULTS, Admission.FailurePolicy.IGNORE);
     server =
         new WebhookServer(vertx, 0, review -> {
-          REVIEWS.incrementAndGet();
+          // The controllers of earlier tests may still be trying to create pods.
+          if (new String(review, StandardCharsets.UTF_8).contains(counted)) {
+            REVIEWS.incrementAndGet();
+          }
           return admission.answer(review);
         });
     meshServer = new WebhookServer(vertx, 0, InjectionIT::answerAsMesh);
@@ -112,7 +121,7 @@ class InjectionIT extends ApiServerFixture {
     }
     for (MutatingWebhook one : webhook.getWebhooks()) {
       // Without nodes no Service leads here.
-      one.setClientConfig(new WebhookClientConfigBuilder().withUrl("https://127.0.0.1:" + server.port() + "/inject").build());
+      one.setClientConfig(new WebhookClientConfigBuilder().withUrl("https://127.0.0.1:" + server.port() + one.getClientConfig().getService().getPath()).build());
     }
     client.resource(webhook).create();
     keeper.pass();
@@ -125,6 +134,17 @@ class InjectionIT extends ApiServerFixture {
     meshServer.close();
     operator.close();
     vertx.close().toCompletionStage().toCompletableFuture().get(10, TimeUnit.SECONDS);
+  }
+
+  @BeforeEach
+  void countReviews() {
+    counted = namespace;
+  }
+
+  @AfterEach
+  void deleteWorkloads() {
+    client.apps().deployments().inNamespace(namespace).delete();
+    client.apps().statefulSets().inNamespace(namespace).delete();
   }
 
   /** A pod that the namespace's Pod Security Standard admits. */
@@ -187,6 +207,7 @@ class InjectionIT extends ApiServerFixture {
     MutatingWebhookConfiguration configuration = client.admissionRegistration().v1().mutatingWebhookConfigurations().withName(NAME).get();
     configuration.setMetadata(new ObjectMetaBuilder().withName(name + "-" + namespace).build());
     MutatingWebhook webhook = configuration.getWebhooks().getFirst();
+    configuration.setWebhooks(List.of(webhook));
     webhook.getClientConfig().setUrl("https://127.0.0.1:" + meshServer.port() + "/inject");
     webhook.setReinvocationPolicy(reinvocation);
     webhook.getNamespaceSelector().setMatchLabels(Map.of("kubernetes.io/metadata.name", namespace));
@@ -274,7 +295,7 @@ class InjectionIT extends ApiServerFixture {
 
     limits("max: {memory: 100Mi}, default: {memory: 60Mi}");
     await(() -> "60Mi".equals(limit(client.resource(wanted("probe", "app: web", "")).dryRun().create().getSpec().getContainers().getFirst())));
-    assertThat(Injection.present(make("alone", "kvorum.io/inject: kv", ""))).isFalse();
+    assertThatThrownBy(() -> make("alone", "kvorum.io/inject: kv", "")).hasMessageContaining("an agent needs 192Mi of memory");
   }
 
   private void limits(String item) {
@@ -292,15 +313,128 @@ class InjectionIT extends ApiServerFixture {
     return limit == null ? "" : limit.toString();
   }
 
+  private void apply(String kind, String name, String spec, String labels, String annotations) {
+    Pod pod = wanted("t", "app: " + name + ", " + labels, annotations);
+    if (kind.equals("CronJob")) {
+      pod.getSpec().setRestartPolicy("Never");
+    }
+    pod.getMetadata().setName(null);
+    pod.getMetadata().setNamespace(null);
+    String template = "template: " + Serialization.asJson(Map.of("metadata", pod.getMetadata(), "spec", pod.getSpec()));
+    String body = kind.equals("CronJob") ? "schedule: '@yearly', jobTemplate: {spec: {" + template + "}}" : spec + "selector: {matchLabels: {app: " + name + "}}, " + template;
+    String yaml = "apiVersion: %s/v1\nkind: %s\nmetadata: {name: %s}\nspec: {%s}\n".formatted(kind.equals("CronJob") ? "batch" : "apps", kind, name, body);
+    client.resource(yaml).inNamespace(namespace).forceConflicts().serverSideApply();
+  }
+
+  private List<Pod> pods(String app) {
+    return client.pods().inNamespace(namespace).withLabel("app", app).list().getItems();
+  }
+
+  private Pod onlyPod(String app) {
+    await(() -> !pods(app).isEmpty());
+    return pods(app).getFirst();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"kvorum.io/inject: kv", "not: injected"})
+  void aRolloutWithAMistakeKeepsTheOldPodAndItsDeploymentSaysWhy(String label) {
+    awaitWebhook();
+    apply("Deployment", "web", "", label, "");
+    Pod old = onlyPod("web");
+
+    apply("Deployment", "web", "", "kvorum.io/inject: kv", "kvorum.io/agent-port: none");
+
+    await(() ->
+        client.apps().deployments().inNamespace(namespace).withName("web").get().getStatus().getConditions().stream()
+            .anyMatch(one -> one.getType().equals("ReplicaFailure") && one.getMessage().contains("kvorum.io/agent-port must be a number")));
+    assertThat(pods("web")).extracting(pod -> pod.getMetadata().getUid()).containsExactly(old.getMetadata().getUid());
+  }
+
+  @ParameterizedTest
+  @CsvSource(delimiter = '|', value = {"StatefulSet | ''", "Deployment | strategy: {type: Recreate},", "Deployment | replicas: 4,", "CronJob | ''"})
+  void aChangeThatWouldStopAPodFirstIsRefused(String kind, String spec) {
+    awaitWebhook();
+    apply(kind, "web", spec, "kvorum.io/inject: kv", "");
+    await(() -> kind.equals("CronJob") || !pods("web").isEmpty());
+
+    assertThatThrownBy(() -> apply(kind, "web", spec, "kvorum.io/inject: kv", "kvorum.io/agent-port: none"))
+        .hasMessageContainingAll("the change would stop working pods", "kvorum.io/agent-port must be a number");
+    assertThatThrownBy(() -> apply(kind, "web", spec, "kvorum.io/inject: mistyped", "")).hasMessageContaining("there is no KvorumCluster");
+    apply(kind, "web", spec, "kvorum.io/inject: kv", "kvorum.io/agent-port: '12379'");
+  }
+
+  @ParameterizedTest
+  @CsvSource(delimiter = '|', value = {"StatefulSet | ''", "Deployment | strategy: {type: Recreate},"})
+  void aWorkloadThatRunsWithoutAnAgentReplacesItsPods(String kind, String spec) {
+    awaitWebhook();
+    apply(kind, "web", spec, "kvorum.io/inject: other", "");
+    Pod first = onlyPod("web");
+
+    client.resource(first).delete();
+    await(() -> pods("web").stream().anyMatch(pod -> !pod.getMetadata().getUid().equals(first.getMetadata().getUid())));
+    apply(kind, "web", spec, "kvorum.io/inject: other, revision: second", "");
+    if (kind.equals("StatefulSet")) {
+      // It would wait for its pod to run.
+      await(() -> Long.valueOf(2).equals(client.apps().statefulSets().inNamespace(namespace).withName("web").get().getStatus().getObservedGeneration()));
+      client.pods().inNamespace(namespace).withName("web-0").delete();
+    }
+
+    await(() -> pods("web").stream().anyMatch(pod -> pod.getMetadata().getLabels().containsKey("revision")));
+  }
+
+  @Test
+  void aJobThatPrecedesItsClusterWaitsForItsAgent() {
+    awaitWebhook();
+    Pod pod = wanted("t", "app: once, kvorum.io/inject: later", "");
+    pod.getSpec().setRestartPolicy("Never");
+    Job job = new JobBuilder().withNewMetadata().withName("once").endMetadata().withNewSpec().withNewTemplate()
+        .withNewMetadata().withLabels(pod.getMetadata().getLabels()).endMetadata().withSpec(pod.getSpec()).endTemplate().endSpec().build();
+    client.resource(job).inNamespace(namespace).create();
+    await(() -> client.v1().events().inNamespace(namespace).list().getItems().stream().anyMatch(event -> String.valueOf(event.getMessage()).contains("cannot get its kvorum-agent")));
+    assertThat(pods("once")).isEmpty();
+
+    client.resource("apiVersion: kvorum.io/v1alpha1\nkind: KvorumCluster\nmetadata: {name: later}\nspec: {version: 0.1.0, storage: {size: 1Gi}}\n").inNamespace(namespace).create();
+
+    assertThat(Injection.present(onlyPod("once"))).isTrue();
+  }
+
+  @Test
+  void onlyAChangedWorkloadThatAsksForAnAgentReachesTheWebhook() {
+    awaitWebhook();
+    int before = REVIEWS.get();
+    apply("CronJob", "plain", "", "not: injected", "");
+    apply("Deployment", "plain", "", "not: injected", "");
+    assertThat(REVIEWS).hasValue(before);
+    apply("CronJob", "asks", "", "kvorum.io/inject: kv", "");
+    int created = REVIEWS.get();
+    apply("CronJob", "asks", "", "kvorum.io/inject: kv", "");
+
+    assertThat(created).isGreaterThan(before);
+    assertThat(REVIEWS).hasValue(created);
+  }
+
+  @Test
+  void aGuaranteedPodStaysGuaranteed() {
+    awaitWebhook();
+    limits("default: {memory: 1Gi, cpu: 2}");
+    await(() -> "Guaranteed".equals(client.resource(wanted("probe", "app: web", "")).dryRun().create().getStatus().getQosClass()));
+    Pod pod = make("asks", "kvorum.io/inject: kv", "");
+
+    assertThat(Injection.present(pod)).isTrue();
+    assertThat(pod.getStatus().getQosClass()).isEqualTo("Guaranteed");
+  }
+
   private static List<String> secrets(Pod pod) {
     return pod.getSpec().getVolumes().stream().filter(volume -> volume.getSecret() != null).map(volume -> volume.getSecret().getSecretName()).toList();
   }
 
   @Test
-  void aPodThatCannotBeHelpedIsMadeAsItIsAndAnEventSaysWhy() {
+  void aWorkloadWithNothingToLoseStartsWithoutAgentsAndAnEventSaysWhy() {
     awaitWebhook();
-    Pod bad = make("bad", "kvorum.io/inject: kv", "kvorum.io/agent-port: 'none'");
-    Pod lost = make("lost", "kvorum.io/inject: other", "");
+    apply("StatefulSet", "bad", "", "kvorum.io/inject: kv", "kvorum.io/agent-port: 'none'");
+    apply("StatefulSet", "lost", "", "kvorum.io/inject: other", "");
+    Pod bad = onlyPod("bad");
+    Pod lost = onlyPod("lost");
     make("fine", "kvorum.io/inject: kv", "");
     assertThat(Injection.present(bad)).isFalse();
     assertThat(bad.getSpec().getContainers().getFirst().getEnv()).isEmpty();
@@ -322,7 +456,7 @@ class InjectionIT extends ApiServerFixture {
 
     List<Event> events =
         client.events().v1().events().inNamespace(namespace).list().getItems().stream().filter(event -> "InjectionMissing".equals(event.getReason())).toList();
-    assertThat(events).extracting(event -> event.getRegarding().getName()).containsExactlyInAnyOrder("bad", "lost");
+    assertThat(events).extracting(event -> event.getRegarding().getName()).containsExactlyInAnyOrder("bad-0", "lost-0");
     assertThat(events).allSatisfy(event -> assertThat(event.getType()).isEqualTo("Warning"));
     assertThat(events).filteredOn(event -> event.getRegarding().getUid().equals(bad.getMetadata().getUid())).singleElement().satisfies(
         event -> assertThat(event.getNote()).contains("kvorum.io/agent-port must be a number from 1024 to 65535"));
@@ -370,7 +504,7 @@ class InjectionIT extends ApiServerFixture {
 
   private static void redirect(String url) {
     client.admissionRegistration().v1().mutatingWebhookConfigurations().withName(NAME).edit(one -> {
-      one.getWebhooks().forEach(webhook -> webhook.getClientConfig().setUrl(url));
+      one.getWebhooks().getFirst().getClientConfig().setUrl(url);
       return one;
     });
   }

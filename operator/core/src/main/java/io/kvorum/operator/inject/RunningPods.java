@@ -1,0 +1,114 @@
+package io.kvorum.operator.inject;
+
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.LabelSelector;
+import io.fabric8.kubernetes.api.model.LabelSelectorBuilder;
+import io.fabric8.kubernetes.api.model.LabelSelectorRequirement;
+import io.fabric8.kubernetes.api.model.OwnerReference;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.apps.DaemonSet;
+import io.fabric8.kubernetes.api.model.apps.Deployment;
+import io.fabric8.kubernetes.api.model.apps.ReplicaSet;
+import io.fabric8.kubernetes.api.model.apps.StatefulSet;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.kvorum.operator.workload.Declaration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Decides from the other pods of its workload whether a pod may start without its agent.
+ *
+ * <ol>
+ *   <li>A pod without a controller, or of a new Job, may not, because nothing would repair it.
+ *   <li>A pod may replace a stopping pod of its controller that lacks its agent too.
+ *   <li>Otherwise it may not while another pod has what it asks for, because it could replace that.
+ *   <li>A workload without such a pod has nothing to lose, and may have run without agents before.
+ * </ol>
+ */
+public final class RunningPods {
+  /** Argo Rollouts has a label that ends like that of Deployments. */
+  private static final String TEMPLATE_HASH = "pod-template-hash";
+
+  private RunningPods() {}
+
+  /** Returns whether the pod may be created without an agent. The lookup of pods may throw. */
+  public static boolean admitWithoutAgent(Pod pod, String namespace, InjectionContext facts) {
+    Optional<OwnerReference> reference = AgentRepair.controller(pod);
+    if (reference.isEmpty() || Injection.isStatic(pod)) {
+      // The kubelet runs a static pod anyway, and a refusal would only hide it.
+      return Injection.isStatic(pod);
+    }
+    Optional<HasMetadata> controller = facts.controller(namespace, reference.get());
+    List<Pod> others = ofWorkload(pod, facts.pods(namespace, selector(controller)));
+    if (others.isEmpty() && controller.orElse(null) instanceof Job job) {
+      return !job.getMetadata().getOwnerReferences().isEmpty()
+          || (job.getStatus() != null && job.getStatus().getFailed() != null);
+    }
+    return others.stream().noneMatch(RunningPods::isComplete)
+        || others.stream()
+            .filter(other -> other.isMarkedForDeletion() && lacksAgent(other))
+            .flatMap(other -> AgentRepair.controller(other).stream())
+            .anyMatch(owner -> owner.getUid().equals(reference.get().getUid()));
+  }
+
+  /** Returns whether the workload, which would create this pod, has a pod to lose. */
+  static boolean anyComplete(HasMetadata workload, Pod next, InjectionContext facts) {
+    String namespace = workload.getMetadata().getNamespace();
+    return ofWorkload(next, facts.pods(namespace, selector(Optional.of(workload)))).stream()
+        .anyMatch(RunningPods::isComplete);
+  }
+
+  private static boolean isComplete(Pod pod) {
+    return !lacksAgent(pod)
+        && !pod.isMarkedForDeletion()
+        && !Set.of("Succeeded", "Failed").contains(AgentState.phase(pod));
+  }
+
+  private static boolean lacksAgent(Pod pod) {
+    return asksForAgent(pod) && !Injection.present(pod);
+  }
+
+  static boolean asksForAgent(Pod pod) {
+    String cluster = pod.getMetadata().getLabels().getOrDefault(Declaration.INJECT, "false");
+    return !cluster.equalsIgnoreCase("false");
+  }
+
+  /** Selects the pods of all revisions, or all that ask for an agent if the kind is unknown. */
+  private static LabelSelector selector(Optional<HasMetadata> controller) {
+    LabelSelector own =
+        switch (controller.orElse(null)) {
+          case Deployment deployment -> deployment.getSpec().getSelector();
+          case ReplicaSet set -> set.getSpec().getSelector();
+          case StatefulSet set -> set.getSpec().getSelector();
+          case DaemonSet set -> set.getSpec().getSelector();
+          case Job job -> job.getSpec().getSelector();
+          case null, default -> null;
+        };
+    if (own == null) {
+      return new LabelSelectorBuilder()
+          .addToMatchExpressions(
+              new LabelSelectorRequirement(Declaration.INJECT, "Exists", List.of()))
+          .build();
+    }
+    LabelSelector all = new LabelSelectorBuilder(own).build();
+    all.getMatchLabels().keySet().removeIf(label -> label.endsWith(TEMPLATE_HASH));
+    return all;
+  }
+
+  private static List<Pod> ofWorkload(Pod pod, List<Pod> selected) {
+    return selected.stream().filter(other -> workload(other).equals(workload(pod))).toList();
+  }
+
+  /** Returns the name of the pod's controller without the hash of its revision. */
+  private static String workload(Pod pod) {
+    String name = AgentRepair.controller(pod).map(OwnerReference::getName).orElse("");
+    for (Map.Entry<String, String> label : pod.getMetadata().getLabels().entrySet()) {
+      if (label.getKey().endsWith(TEMPLATE_HASH) && name.endsWith("-" + label.getValue())) {
+        return name.substring(0, name.length() - label.getValue().length() - 1);
+      }
+    }
+    return name;
+  }
+}
