@@ -81,7 +81,7 @@ func furtherRows() []row {
 		{"store/config/src/main/ store/server/src/main/ store/*/main/*/runtime/ store/*/main/*/tls/ store/*/main/*/x509/", "startup manual startup-all etcd-tests"},
 		{"store/net/src/main/", "gateway hostile tenants"},
 		{"store/observability/src/main/", "observe dashboard flood tenants diagnosis"},
-		{"store/agent/src/main/ e2e/kubernetes/app/", "agent through-agent pod-dns operator-sidecar operator-sidecar-repair operator-rollouts-4 tenants"},
+		{"store/agent/src/main/ e2e/kubernetes/app/", "agent through-agent pod-dns operator-sidecar operator-sidecar-harmless operator-sidecar-repair operator-rollouts-4 tenants"},
 		{"store/bbolt/src/main/ store/migration/src/main/ store/*/main/*Conversion", "migration conversion mixed-conversions startup-all"},
 		{"store/*/main/*Standby store/*/main/*/standby/ store/*/main/*/mirror/", "standby disasters mixed-standbys mixed"},
 		{"store/repository/ store/*/main/*/backup/", "backup disasters backup-timer upgrade soak"},

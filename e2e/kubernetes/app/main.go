@@ -3,6 +3,7 @@
 //	app serve [HOST:]PORT          answers grpc.health.v1.Health with the pod's name, until SIGTERM and what is under way then
 //	app call etcd:///services/NAME calls it all the time, balanced by clientv3's own resolver, and writes a line of JSON each second
 //	app survey DNS PORT NAME…      calls services through that nameserver and through the resolver without retries, and writes such lines
+//	app dial HOST:PORT…            calls these addresses without retries, each time on a new connection, and writes such lines
 //	app get|put [-at URL] KEY …    one request to the agent of this pod, or to another address
 //	app stale KEY                  a serializable read
 //	app probed PORT PROBE-PORT     answers HTTPS probes as slowly as it is told to, and records them
@@ -12,6 +13,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -54,7 +56,7 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	if len(args) == 0 {
-		return errors.New("serve, call, survey, ask, get, put, stale, probed, write or wait")
+		return errors.New("serve, call, survey, dial, ask, get, put, stale, probed, write or wait")
 	}
 	switch {
 	case args[0] == "serve" && len(args) == 2:
@@ -63,6 +65,8 @@ func run(ctx context.Context, args []string) error {
 		return call(ctx, args[1])
 	case args[0] == "survey" && len(args) > 3:
 		return survey(ctx, args[1], args[2], args[3:])
+	case args[0] == "dial" && len(args) > 1:
+		return dial(ctx, args[1:])
 	case args[0] == "ask" && len(args) == 2:
 		return ask(ctx, args[1])
 	case args[0] == "probed" && len(args) == 3:
@@ -95,6 +99,8 @@ func serve(ctx context.Context, address string) error {
 	if err != nil {
 		return err
 	}
+	// In the host's network, the host name is the node's.
+	name = cmp.Or(os.Getenv("POD_NAME"), name)
 	if !strings.Contains(address, ":") {
 		address = ":" + address
 	}

@@ -47,6 +47,19 @@ func survey(ctx context.Context, nameserver, port string, services []string) err
 		go t.repeat(ctx, "resolver", name, func(ctx context.Context) (string, error) { return answeringPod(ctx, conn) })
 		go t.repeat(ctx, "dns", name, throughDNS(nameserver, name+".services.kvorum.local.", port))
 	}
+	return t.report(ctx)
+}
+
+// dial calls the addresses of Kubernetes Services. An open connection would hide that a Service has lost its pods.
+func dial(ctx context.Context, addresses []string) error {
+	t := &tally{now: second{OK: map[string]int{}}}
+	for _, address := range addresses {
+		go t.repeat(ctx, "service", address, func(ctx context.Context) (string, error) { return callOnce(ctx, address) })
+	}
+	return t.report(ctx)
+}
+
+func (t *tally) report(ctx context.Context) error {
 	for ctx.Err() == nil {
 		time.Sleep(time.Second)
 		if err := json.NewEncoder(os.Stdout).Encode(t.take()); err != nil {
@@ -88,13 +101,17 @@ func throughDNS(nameserver, name, port string) attempt {
 		if lookupErr != nil {
 			return "", lookupErr
 		}
-		conn, err := dialWithoutRetries("passthrough:///" + net.JoinHostPort(addresses[rand.IntN(len(addresses))].String(), port))
-		if err != nil {
-			return "", err
-		}
-		defer conn.Close()
-		return answeringPod(ctx, conn)
+		return callOnce(ctx, net.JoinHostPort(addresses[rand.IntN(len(addresses))].String(), port))
 	}
+}
+
+func callOnce(ctx context.Context, address string) (string, error) {
+	conn, err := dialWithoutRetries("passthrough:///" + address)
+	if err != nil {
+		return "", err
+	}
+	defer conn.Close()
+	return answeringPod(ctx, conn)
 }
 
 func dialWithoutRetries(target string, options ...grpc.DialOption) (*grpc.ClientConn, error) {

@@ -12,7 +12,7 @@ import (
 
 const debugCopy = "debug-copy"
 
-// rolledYaml takes the namespace, the name, the replicas, the probe period and the number of the update.
+// rolledYaml takes the namespace, the name, the replicas, the probe period, the number of the update, and whether the pods use the host's network.
 const rolledYaml = `
 apiVersion: apps/v1
 kind: Deployment
@@ -23,13 +23,16 @@ spec:
   template:
     metadata:
       labels: {app: %[2]s, update: "%[5]d", kvorum.io/inject: kv}
-      annotations: {kvorum.io/register: %[2]s}
+      annotations: {kvorum.io/register: %[2]s, kvorum.io/agent-port: "` + edgePort + `"}
     spec:
+      hostNetwork: %[6]t
+      dnsPolicy: ClusterFirstWithHostNet
       ` + podSecurity + `
       containers:
       - name: app
         image: localhost/app:1
         args: [serve, "8080"]
+        env: [{name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
         ports: [{containerPort: 8080}]
         readinessProbe: {grpc: {port: 8080}, periodSeconds: %[4]d, timeoutSeconds: 5}
         ` + appSecurity + `
@@ -60,6 +63,11 @@ func (s rolledService) name() string {
 	return fmt.Sprintf("web-%d-every-%d", s.replicas, s.periodSeconds)
 }
 
+// usesHostNetwork holds for every second update of one service, because two such pods do not fit on one node.
+func (s rolledService) usesHostNetwork(update int) bool {
+	return s.replicas == 1 && s.periodSeconds == 60 && update%2 == 0
+}
+
 // rollouts updates its services side by side, while one pod calls all of them.
 type rollouts struct {
 	*world
@@ -77,6 +85,9 @@ func twentyRollouts(w *world) error {
 
 func (r rollouts) check() error {
 	if _, err := r.usersCluster(r.namespace, ""); err != nil {
+		return err
+	}
+	if _, err := r.ctl("label", "namespace", r.namespace, "--overwrite", "pod-security.kubernetes.io/enforce=privileged"); err != nil {
 		return err
 	}
 	if err := suite.InOrder(r.deploy, r.copyAPod, r.updateAll, r.noCallFailed); err != nil {
@@ -139,7 +150,7 @@ func (r rollouts) updateAll() error {
 // update returns when the old pods are gone, and each new one has answered in both ways.
 func (r rollouts) update(s rolledService, n int) error {
 	begin := time.Now()
-	if err := r.apply(fmt.Sprintf(rolledYaml, r.namespace, s.name(), s.replicas, s.periodSeconds, n)); err != nil {
+	if err := r.apply(fmt.Sprintf(rolledYaml, r.namespace, s.name(), s.replicas, s.periodSeconds, n, s.usesHostNetwork(n))); err != nil {
 		return err
 	}
 	what := fmt.Sprint("update ", n, " of ", s.name())

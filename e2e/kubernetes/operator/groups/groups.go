@@ -64,6 +64,9 @@ func All() []Group {
 		{"rollouts-20", 1, 10 * time.Minute, [][][]string{
 			{{"install-operator", "rollouts-20"}},
 		}},
+		{"sidecar-harmless", 1, 390 * time.Second, [][][]string{
+			{{"install-operator", "inject-harmless"}},
+		}},
 		{"sidecar-repair", 3, 420 * time.Second, [][][]string{
 			{{"inject-repair"}},
 		}},
