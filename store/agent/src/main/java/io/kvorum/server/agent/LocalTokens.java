@@ -19,6 +19,9 @@ import java.util.concurrent.ConcurrentHashMap;
 final class LocalTokens {
   private static final Log LOG = Log.of(LocalTokens.class);
 
+  /** A file that stays empty for so many looks, or ten seconds, was emptied to revoke its tokens. */
+  static final int REVOKING_LOOKS = 20;
+
   private final Path file;
   private final Map<Runnable, byte[]> calls = new ConcurrentHashMap<>();
   private volatile List<byte[]> digests;
@@ -26,6 +29,7 @@ final class LocalTokens {
   // After the constructor, only the thread that looks uses the remaining fields.
   private Version inUse;
   private Version seen;
+  private int unchangedLooks;
   private boolean complained;
   private int unreadable;
 
@@ -74,11 +78,12 @@ final class LocalTokens {
     try {
       Version before = seen;
       seen = read();
-      if (seen.isCutFrom(inUse)) {
-        throw new IOException("the file looks half-written; write it in full, or leave a comment in it to remove all tokens");
+      unchangedLooks = seen.equals(before) ? Math.min(unchangedLooks + 1, REVOKING_LOOKS) : 0;
+      if (seen.isCutFrom(inUse) && !(seen.text.isEmpty() && unchangedLooks == REVOKING_LOOKS)) {
+        throw new IOException("the file looks half-written; write it in full, or leave it empty for ten seconds to remove all tokens");
       }
       // A writer may be between two lines, so a change must be there at two looks.
-      if (seen.equals(before)) {
+      if (unchangedLooks > 0) {
         take(seen);
       }
       complained = false;

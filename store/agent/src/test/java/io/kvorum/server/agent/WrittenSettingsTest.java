@@ -65,6 +65,18 @@ class WrittenSettingsTest {
     assertThat(replaced.isValid("first")).isFalse();
   }
 
+  @Test
+  void aFileThatStaysEmptyRevokesItsTokens(@TempDir Path temp) throws IOException {
+    Path file = Files.writeString(temp.resolve("tokens"), "first\n");
+    LocalTokens tokens = new LocalTokens(file);
+    Files.writeString(file, "");
+    for (int look = 0; look <= LocalTokens.REVOKING_LOOKS; look++) {
+      assertThat(tokens.isValid("first")).isTrue();
+      tokens.look();
+    }
+    assertThat(tokens.isValid("first")).isFalse();
+  }
+
   private static void lookTwice(LocalTokens tokens) {
     tokens.look();
     tokens.look();
