@@ -185,7 +185,7 @@ spec:
                 type: "object"
               ttlSecondsAfterFinished:
                 default: 86400
-                description: "How many seconds after it has finished the operation is deleted. Default: 86400."
+                description: "How many seconds after it has finished the operation is deleted. With the default, one that was applied from a manifest is kept, except for a transferLeader, defragment or verifyBackup from kubectl. Default: 86400."
                 maximum: 2147483647
                 minimum: 0
                 type: "integer"

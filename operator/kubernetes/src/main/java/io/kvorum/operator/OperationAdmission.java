@@ -1,6 +1,7 @@
 package io.kvorum.operator;
 
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.utils.Serialization;
@@ -11,84 +12,141 @@ import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
-import io.kvorum.operator.crd.KvorumOperationStatus;
+import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.crd.KvorumOperationStatusBuilder;
 import io.kvorum.operator.observe.Unsupported;
+import io.kvorum.operator.plan.Operation;
+import io.kvorum.operator.plan.OperationHistory;
+import io.kvorum.operator.plan.OperationHistory.Verdict;
+import io.kvorum.operator.runtime.kubernetes.OperationRecords;
 import io.kvorum.operator.runtime.kubernetes.RestoredOperations;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
+import java.util.Optional;
 
 /**
- * Rejects operations about clusters that do not exist, and deletes those that finished long enough ago. Everything between is the cluster's: its reconciler alone
- * acts.
+ * Ends the operations that must not run, and deletes those that finished long enough ago. The
+ * cluster's reconciler does everything in between.
  */
 @ControllerConfiguration(name = "kvorumoperation")
 public final class OperationAdmission implements Reconciler<KvorumOperation> {
-  /** A cluster may be applied in the same breath as the operation about it. */
+  /** An operation may be applied just before its cluster. */
   private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-  private final Clock clock;
+  private static final Duration WATCHING = Duration.ofMinutes(1);
+  private static final Duration KEPT = Duration.ofHours(1);
 
-  public OperationAdmission(Clock clock) {
+  private final KubernetesClient client;
+  private final Clock clock;
+  private final OperationRecords records;
+
+  public OperationAdmission(KubernetesClient client, Clock clock) {
+    this.client = client;
     this.clock = clock;
+    this.records = new OperationRecords(client, clock);
   }
 
   @Override
-  public UpdateControl<KvorumOperation> reconcile(KvorumOperation operation, Context<KvorumOperation> context) {
-    KvorumOperationStatus status = operation.getStatus() == null ? KvorumOperationStatus.EMPTY : operation.getStatus();
-    if (operation.unknownValues().contains("status.phase")) {
-      return UpdateControl.noUpdate();
-    }
-    if (status.phase() == KvorumOperationStatus.Phase.PENDING && Unsupported.in(operation).isPresent()) {
-      return reject(operation, status, Unsupported.in(operation).orElseThrow());
-    }
-    if (RestoredOperations.isRestored(operation)) {
-      return reject(operation, status, RestoredOperations.MESSAGE);
-    }
-    if (status.phase().isFinal()) {
-      Map<String, String> annotations = RestoredOperations.missingAnnotations(operation);
-      if (!annotations.isEmpty()) {
-        context.getClient().resource(operation).patch(PatchContext.of(PatchType.JSON_MERGE), Serialization.asJson(Map.of("metadata", Map.of("annotations", annotations))));
+  public UpdateControl<KvorumOperation> reconcile(
+      KvorumOperation cached, Context<KvorumOperation> context) {
+    Duration next;
+    try {
+      next = records.read(cached).map(this::pass).orElse(WATCHING);
+    } catch (KubernetesClientException e) {
+      if (!BackupReconciler.lost(e)) {
+        throw e;
       }
-      return expire(operation, status, context.getClient());
+      next = BackupReconciler.AFTER_CONFLICT;
     }
-    boolean exists =
-        context.getClient()
+    return UpdateControl.<KvorumOperation>noUpdate().rescheduleAfter(next);
+  }
+
+  /** Returns when the next pass is due. */
+  private Duration pass(KvorumOperation operation) {
+    if (operation.unknownValues().contains("status.phase")) {
+      return KEPT;
+    }
+    String name = operation.getSpec().clusterRef();
+    Optional<KvorumCluster> cluster =
+        Optional.ofNullable(
+            client
                 .resources(KvorumCluster.class)
                 .inNamespace(operation.getMetadata().getNamespace())
-                .withName(operation.getSpec().clusterRef())
-                .get()
-            != null;
-    if (exists) {
-      return UpdateControl.<KvorumOperation>noUpdate().rescheduleAfter(Duration.ofMinutes(1));
+                .withName(name)
+                .get());
+    if (operation.known().phase().isFinal()) {
+      return expire(cluster, operation);
     }
-    Duration age = Duration.between(Instant.parse(operation.getMetadata().getCreationTimestamp()), clock.instant());
-    if (age.compareTo(PATIENCE) < 0) {
-      return UpdateControl.<KvorumOperation>noUpdate().rescheduleAfter(PATIENCE);
+    Optional<Verdict> verdict =
+        operation.known().phase() == Phase.PENDING ? verdict(cluster, operation) : Optional.empty();
+    if (verdict.isPresent()) {
+      return end(cluster, operation, verdict.get());
     }
-    return reject(operation, status, "there is no KvorumCluster " + operation.getSpec().clusterRef());
+    if (cluster.isPresent()) {
+      return WATCHING;
+    }
+    Instant created = Instant.parse(operation.getMetadata().getCreationTimestamp());
+    return clock.instant().isBefore(created.plus(PATIENCE))
+        ? PATIENCE
+        : end(cluster, operation, new Verdict(Phase.REJECTED, "there is no KvorumCluster " + name));
   }
 
-  private UpdateControl<KvorumOperation> reject(KvorumOperation operation, KvorumOperationStatus status, String why) {
-    operation.setStatus(
-        KvorumOperationStatusBuilder.builder(status)
+  private Optional<Verdict> verdict(Optional<KvorumCluster> cluster, KvorumOperation operation) {
+    return Unsupported.in(operation)
+        .or(
+            () ->
+                Optional.of(RestoredOperations.MESSAGE)
+                    .filter(_ -> RestoredOperations.isRestored(operation)))
+        .map(why -> new Verdict(Phase.REJECTED, why))
+        .or(() -> cluster.flatMap(one -> records.history(one).verdict(operation)));
+  }
+
+  private Duration end(
+      Optional<KvorumCluster> cluster, KvorumOperation operation, Verdict verdict) {
+    records.write(
+        cluster,
+        operation,
+        KvorumOperationStatusBuilder.builder(operation.known())
             .observedGeneration(operation.getMetadata().getGeneration())
-            .phase(KvorumOperationStatus.Phase.REJECTED)
+            .phase(verdict.phase())
+            .type(Unsupported.in(operation).isEmpty() ? Operation.type(operation.getSpec()) : "")
             .finishedAt(Api.time(clock.instant()))
-            .message(why)
+            .message(verdict.message())
             .build());
-    return UpdateControl.patchStatus(operation).rescheduleAfter(Duration.ofSeconds(operation.getSpec().ttlSecondsAfterFinished()));
+    return Duration.ofSeconds(1);
   }
 
-  private UpdateControl<KvorumOperation> expire(KvorumOperation operation, KvorumOperationStatus status, KubernetesClient client) {
-    Instant finished = Api.time(status.finishedAt()).orElse(clock.instant());
-    Duration left = Duration.between(clock.instant(), finished.plusSeconds(operation.getSpec().ttlSecondsAfterFinished()));
-    if (left.isPositive()) {
-      return UpdateControl.<KvorumOperation>noUpdate().rescheduleAfter(left);
+  /** An earlier release has recorded nothing, and only a recorded operation may be deleted. */
+  private Duration expire(Optional<KvorumCluster> cluster, KvorumOperation operation) {
+    boolean recorded = cluster.map(one -> records.record(one, operation)).orElse(true);
+    Map<String, String> annotations = RestoredOperations.missingAnnotations(operation);
+    if (!annotations.isEmpty()) {
+      client
+          .resource(operation)
+          .patch(
+              PatchContext.of(PatchType.JSON_MERGE),
+              Serialization.asJson(Map.of("metadata", Map.of("annotations", annotations))));
+      return BackupReconciler.AFTER_CONFLICT;
     }
-    client.resource(operation).delete();
-    return UpdateControl.noUpdate();
+    if (!recorded
+        || cluster
+            .map(one -> records.history(one).keeps(operation))
+            .orElse(OperationHistory.keepsByDefault(operation))) {
+      return KEPT;
+    }
+    Instant finished = Api.time(operation.known().finishedAt()).orElse(clock.instant());
+    Duration left =
+        Duration.between(
+            clock.instant(), finished.plusSeconds(operation.getSpec().ttlSecondsAfterFinished()));
+    if (left.isPositive()) {
+      return left;
+    }
+    client
+        .resource(operation)
+        .lockResourceVersion(operation.getMetadata().getResourceVersion())
+        .delete();
+    return WATCHING;
   }
 }

@@ -117,7 +117,7 @@ public final class OperatorProcess {
     Operator made = operator(settings, client, identity);
     StatusAuthor author = new StatusAuthor(identity, settings.leaseNamespace(), settings.publicLease());
     made.register(new ClusterReconciler(informers, id -> unit(installation, author, id), new ClusterMetrics(metrics)), override -> watch(override, settings));
-    made.register(new OperationAdmission(clock), override -> watch(override, settings));
+    made.register(new OperationAdmission(working, clock), override -> watch(override, settings));
     BackupInformers backups = new BackupInformers();
     BackupRuntime runtime = new BackupRuntime(installation, backups);
     // Backups are kept by the hundred; one that is at its end is looked at when something happens to it.

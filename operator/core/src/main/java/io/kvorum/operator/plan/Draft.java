@@ -189,6 +189,12 @@ public final class Draft {
     members.computeIfPresent(name, (key, status) -> KvorumMemberStatusBuilder.builder(status).attempts(status.attempts() + 1).build());
   }
 
+  /** Whether this plan has given the operation a status, or runs its procedure. */
+  public boolean concerns(KvorumOperation operation) {
+    String name = operation.getMetadata().getName();
+    return operations.containsKey(name) || current.filter(action -> action.operation().equals(name)).isPresent();
+  }
+
   /** An operation's new status. */
   public void operation(KvorumOperation operation, KvorumOperationStatus.Phase phase, String step, String message) {
     operation(operation, phase, step, message, "");

@@ -43,6 +43,13 @@ public record InheritedUsers(String origin, Set<String> names) {
    */
   public static final String REMOVE = Api.GROUP + "/remove-inherited-users";
 
+  /**
+   * Annotation of a cluster: the last confirmation and its origin. One that returns for the same
+   * origin comes from a manifest. It is left in place, and does not count for a later promotion.
+   */
+  private static final String REMOVED = Api.GROUP + "/removed-inherited-users";
+
+  private static final String IN_MANIFEST = "manifest ";
   private static final int USERS_NAMED = 5;
   private static final String STANDBY = "standby";
   private static final String RESTORED = "restored";
@@ -73,7 +80,7 @@ public record InheritedUsers(String origin, Set<String> names) {
             .filter(old -> !old.origin.equals(prefix + STANDBY))
             .filter(old -> old.origin.equals(origin) || promotion(cluster).isEmpty());
     List<String> confirmed =
-        Arrays.stream(annotation(cluster, REMOVE).split(",")).map(String::strip).toList();
+        Arrays.stream(confirmation(cluster).split(",")).map(String::strip).toList();
     return new InheritedUsers(
         origin,
         accounts(store).stream()
@@ -103,8 +110,15 @@ public record InheritedUsers(String origin, Set<String> names) {
     if (!stored(cluster).equals(Optional.of(this))) {
       patch.put(RECORD, (origin + " " + String.join(" ", new TreeSet<>(names))).strip());
     }
-    if (!annotation(cluster, REMOVE).isEmpty()) {
+    String confirmation = confirmation(cluster);
+    String last = annotation(cluster, REMOVED);
+    if (last.equals(origin + " " + confirmation)) {
+      patch.put(REMOVED, IN_MANIFEST + confirmation);
+    } else if (!confirmation.isEmpty()) {
+      patch.put(REMOVED, origin + " " + confirmation);
       patch.put(REMOVE, null);
+    } else if (last.startsWith(IN_MANIFEST) && annotation(cluster, REMOVE).isEmpty()) {
+      patch.put(REMOVED, null);
     }
     return patch;
   }
@@ -128,6 +142,11 @@ public record InheritedUsers(String origin, Set<String> names) {
     return Optional.of(
             new InheritedUsers(words.getFirst(), Set.copyOf(words.subList(1, words.size()))))
         .filter(found -> found.origin.startsWith(cluster.getMetadata().getUid() + "/"));
+  }
+
+  private static String confirmation(KvorumCluster cluster) {
+    String value = annotation(cluster, REMOVE);
+    return annotation(cluster, REMOVED).equals(IN_MANIFEST + value) ? "" : value;
   }
 
   private static String annotation(KvorumCluster cluster, String name) {

@@ -80,4 +80,21 @@ class WaitingOperationsTest {
     assertThat(statuses().get("first").phase()).isEqualTo(KvorumOperationStatus.Phase.RUNNING);
     assertThat(statuses().get("second").message()).isEqualTo("waits for the older operation first");
   }
+
+  @Test
+  void aQuorumRecoveryThatIsNotNeededDoesNotWaitForTheNextOutage() {
+    scene.operation("recover", Map.of("recoverQuorum", Map.of("acknowledgeDataLoss", true)));
+    assertThat(statuses().get("recover").phase())
+        .as("behind an older operation")
+        .isEqualTo(KvorumOperationStatus.Phase.REJECTED);
+    scene.spec("paused", true);
+    assertThat(statuses().get("recover").phase()).isEqualTo(KvorumOperationStatus.Phase.REJECTED);
+
+    scene.dead(1, "").dead(2, "").listKnown = false;
+    assertThat(statuses().get("recover").phase())
+        .as("needed, and paused")
+        .isEqualTo(KvorumOperationStatus.Phase.PENDING);
+    scene.spec("paused", false).spec("hibernated", true);
+    assertThat(statuses().get("recover").message()).contains("hibernated");
+  }
 }

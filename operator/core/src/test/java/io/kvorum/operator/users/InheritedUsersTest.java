@@ -86,4 +86,21 @@ class InheritedUsersTest {
       assertThat(reconcile(State.NONE, 0)).containsOnly("web", AGENT);
     }
   }
+
+  @Test
+  void aConfirmationThatStaysInAManifestIsLeftAloneAndCountsForNoLaterPromotion() {
+    confirm("*");
+    assertThat(reconcile(State.PROMOTED, 7)).isEmpty();
+    confirm("*");
+    reconcile(State.PROMOTED, 7);
+    assertThat(cluster.getMetadata().getAnnotations()).containsEntry(InheritedUsers.REMOVE, "*");
+    reconcile(State.FOLLOWING, 0);
+    confirm("*");
+    assertThat(reconcile(State.PROMOTED, 9)).containsOnly("web", AGENT);
+
+    cluster.getMetadata().getAnnotations().remove(InheritedUsers.REMOVE);
+    reconcile(State.PROMOTED, 9);
+    confirm("*");
+    assertThat(reconcile(State.PROMOTED, 9)).isEmpty();
+  }
 }

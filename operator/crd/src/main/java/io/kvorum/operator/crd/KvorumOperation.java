@@ -32,4 +32,9 @@ public final class KvorumOperation extends KvorumResource<KvorumOperationSpec, K
 
   /** Annotation with the person who requested an operation or a backup in the console. */
   public static final String REQUESTED_BY = Api.GROUP + "/requested-by";
+
+  /** Returns the status, or an empty one if the operator has not written one yet. */
+  public KvorumOperationStatus known() {
+    return getStatus() == null ? KvorumOperationStatus.EMPTY : getStatus();
+  }
 }

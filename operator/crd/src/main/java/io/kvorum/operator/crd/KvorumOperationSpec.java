@@ -22,7 +22,9 @@ import java.util.List;
 public record KvorumOperationSpec(
     @JsonPropertyDescription("Name of the KvorumCluster in the same namespace.")
         @Required @Size(max = 40) String clusterRef,
-    @JsonPropertyDescription("How many seconds after it has finished the operation is deleted.")
+    @JsonPropertyDescription(
+        "How many seconds after it has finished the operation is deleted. With the default, one that was applied from a manifest is kept, "
+            + "except for a transferLeader, defragment or verifyBackup from kubectl.")
         @Default("86400") @Min(0) Integer ttlSecondsAfterFinished,
     @JsonPropertyDescription("How many seconds the operation may take without progress of a member before it fails.")
         @Default("3600") @Min(1) Integer deadlineSeconds,
@@ -48,8 +50,10 @@ public record KvorumOperationSpec(
         Promote promote,
     @JsonPropertyDescription("Turns a cluster that has data into a standby of spec.standby. It fails and changes nothing unless the source has the same data.")
         Follow follow) {
+  public static final int DEFAULT_TTL_SECONDS = 86400;
+
   public KvorumOperationSpec {
-    ttlSecondsAfterFinished = ttlSecondsAfterFinished == null ? 86400 : ttlSecondsAfterFinished;
+    ttlSecondsAfterFinished = ttlSecondsAfterFinished == null ? DEFAULT_TTL_SECONDS : ttlSecondsAfterFinished;
     deadlineSeconds = deadlineSeconds == null ? 3600 : deadlineSeconds;
   }
 

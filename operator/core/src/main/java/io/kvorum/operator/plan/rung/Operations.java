@@ -52,6 +52,8 @@ public final class Operations implements Rung {
    */
   static final String BEGUN = "Begun";
 
+  static final String NOTHING_TO_RECOVER = "the cluster still has a majority, so there is nothing to recover";
+
   /** Where an operation is in its life. */
   public static Phase phase(KvorumOperation operation) {
     return operation.getStatus() == null ? Phase.PENDING : operation.getStatus().phase();
@@ -116,7 +118,7 @@ public final class Operations implements Rung {
     if (spec.rotateCertificates() != null) {
       return rotate(situation, operation, spec.rotateCertificates().kind(), draft);
     }
-    return spec.restoreInPlace() != null ? restore(situation, operation, draft) : reject(operation, "the cluster still has a majority, so there is nothing to recover", draft);
+    return spec.restoreInPlace() != null ? restore(situation, operation, draft) : reject(operation, NOTHING_TO_RECOVER, draft);
   }
 
   private static boolean restore(Situation situation, KvorumOperation operation, Draft draft) {

@@ -100,9 +100,11 @@ public final class Planner {
     }
     for (Rung rung : LADDER) {
       if (rung.decide(situation, draft)) {
+        QuorumLoss.rejectNeedlessRecoveries(situation, draft);
         return draft.finish(rung.name());
       }
     }
+    QuorumLoss.rejectNeedlessRecoveries(situation, draft);
     return draft.finish("Nothing");
   }
 

@@ -164,6 +164,18 @@ public final class QuorumLoss implements Rung {
         .findFirst();
   }
 
+  /** A recovery that waited behind a pause or other work would otherwise run in the next outage, or when the members wake up. */
+  static void rejectNeedlessRecoveries(Situation situation, Draft draft) {
+    if (!situation.quorumAvailable() && !situation.hibernating()) {
+      return;
+    }
+    situation.observation().operations().stream()
+        .filter(operation -> operation.getSpec().recoverQuorum() != null && Operations.phase(operation) == KvorumOperationStatus.Phase.PENDING)
+        .filter(operation -> !draft.concerns(operation))
+        .forEach(operation -> draft.operation(
+            operation, KvorumOperationStatus.Phase.REJECTED, "", situation.hibernating() ? "the cluster is hibernated, so wake it first" : Operations.NOTHING_TO_RECOVER));
+  }
+
   static boolean recover(Situation situation, Draft draft) {
     Optional<KvorumOperation> wanted = situation.observation().operations().stream()
         .filter(operation -> operation.getSpec().recoverQuorum() != null && !Operations.phase(operation).isFinal() && !Aftermath.of(situation, operation))

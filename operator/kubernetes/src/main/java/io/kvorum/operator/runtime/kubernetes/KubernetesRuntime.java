@@ -84,6 +84,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
   private final EventPublisher events;
   private final Adopter adopter;
   private final ClusterReader reader;
+  private final OperationRecords operations;
   private final RolloutCoordinator rollouts;
   private final MemberLifecycle lifecycle;
   private final MemberPods memberPods;
@@ -162,6 +163,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     this.storageClasses = new StorageClasses(client, writes);
     this.adopter = new Adopter(client, writes);
     this.reader = new ClusterReader(client, installation.caches(), installation.clock(), target, new LocalVolumes(client), growth);
+    this.operations = new OperationRecords(client, installation.clock());
     this.rollouts = new RolloutCoordinator(installation, target, writes);
     this.lifecycle = new MemberLifecycle(client, target, reader, writes, adopter, hold);
     this.memberPods = new MemberPods(client, reader, applier, writes, base);
@@ -200,7 +202,8 @@ public final class KubernetesRuntime implements ClusterRuntime {
     fewNodes = all.size() <= FEW_NODES;
     List<NodeState> nodes = Surroundings.nodes(all, podStates, cluster.getSpec().podTemplate().tolerations());
     lastRead = new Observation(
-        installation.clock().instant(), cluster, members, podStates, reader.claimStates(cluster, members, seenClaims, podStates, nodes), nodes, reader.operations(),
+        installation.clock().instant(), cluster, members, podStates, reader.claimStates(cluster, members, seenClaims, podStates, nodes), nodes,
+        reader.operations().stream().filter(operation -> operations.admits(cluster, operation)).toList(),
         reports(), reader.backups(installation.restoreSources()), StoreState.UNKNOWN, facts(pods, seenClaims), AdoptionAnnotations.inventory(cluster, members, seenClaims, adopter.isOrphaned(cluster, members)))
         .withPlacement(placement(pods));
     return lastRead;
@@ -398,7 +401,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
 
   @Override
   public void writeOperation(KvorumOperation changed) {
-    client.resource(changed).updateStatus();
+    operations.write(Optional.of(cluster), changed, changed.getStatus());
     Map<String, String> annotations = RestoredOperations.missingAnnotations(changed);
     if (!annotations.isEmpty()) {
       RefusedException.tolerate(() -> writes.annotate(changed, annotations));

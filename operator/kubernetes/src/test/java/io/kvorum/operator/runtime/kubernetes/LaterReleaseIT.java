@@ -163,11 +163,12 @@ class LaterReleaseIT extends ApiServerFixture {
     assertThat(new BackupReconciler(null, backups).cleanup(backup, null).isRemoveFinalizer())
         .isFalse();
     new ScheduleReconciler(null, backups).reconcile(schedule, null);
-    new OperationAdmission(Clock.systemUTC()).reconcile(operation, null);
+    new OperationAdmission(client, Clock.systemUTC()).reconcile(operation, null);
 
     assertThat(client.resource(backup).get().getStatus()).isNull();
     assertThat(client.resource(schedule).get().known().message()).contains("spec.retention.later");
-    assertThat(operation.getStatus().phase()).isEqualTo(KvorumOperationStatus.Phase.REJECTED);
+    assertThat(client.resource(operation).get().getStatus().phase())
+        .isEqualTo(KvorumOperationStatus.Phase.REJECTED);
     assertThat(client.events().v1().events().inNamespace(namespace).list().getItems())
         .filteredOn(event -> event.getReason().equals("UnknownFields"))
         .hasSize(2);

@@ -1,0 +1,193 @@
+package io.kvorum.operator.plan;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumOperation;
+import io.kvorum.operator.crd.KvorumOperationSpec;
+import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
+import io.kvorum.operator.desired.KubernetesJson;
+import io.kvorum.operator.desired.ServerOptions;
+import io.kvorum.operator.observe.Authorship;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The operations that a cluster has begun or rejected. One that is created again with the same name
+ * and task is a repetition, and does not run. Pure.
+ */
+public final class OperationHistory {
+  /** Beyond this many entries, the oldest are dropped, first those without a manifest. */
+  static final int CAPACITY = 500;
+
+  /** Stands for the task of a recovery of which an earlier release has kept only the name. */
+  private static final String ANY_TASK = "*";
+
+  /** An operation that is created this soon after its cluster comes from the same manifests. */
+  private static final Duration TOGETHER = Duration.ofSeconds(10);
+
+  private final KvorumCluster cluster;
+  private final Map<String, String> stored;
+  private final Map<String, Entry> entries = new HashMap<>();
+
+  /** The final status of an operation that must not run. */
+  public record Verdict(Phase phase, String message) {}
+
+  private record Entry(String created, Phase phase, boolean applied, String task, String uid) {
+    private static final Pattern TEXT =
+        Pattern.compile(
+            "(\\S+) (RUNNING|SUCCEEDED|FAILED|REJECTED) (applied|created) (\\S+) (\\S+)");
+
+    static Optional<Entry> parse(String text) {
+      return Optional.of(TEXT.matcher(text))
+          .filter(Matcher::matches)
+          .map(
+              parts ->
+                  new Entry(
+                      parts.group(1),
+                      Phase.valueOf(parts.group(2)),
+                      parts.group(3).equals("applied"),
+                      parts.group(4),
+                      parts.group(5)));
+    }
+
+    String text() {
+      return String.join(" ", created, phase.name(), applied ? "applied" : "created", task, uid);
+    }
+  }
+
+  /** Reads the stored entries, whose keys are the operations' names. It skips damaged ones. */
+  public OperationHistory(KvorumCluster cluster, Map<String, String> stored) {
+    this.cluster = cluster;
+    this.stored = Map.copyOf(stored);
+    stored.forEach((name, text) -> Entry.parse(text).ifPresent(one -> entries.put(name, one)));
+    String recovered = cluster.known().memory().recovered();
+    if (!recovered.isEmpty()) {
+      String created = cluster.getMetadata().getCreationTimestamp();
+      entries.putIfAbsent(recovered, new Entry(created, Phase.SUCCEEDED, true, ANY_TASK, "-"));
+    }
+  }
+
+  /** Whether the task is harmless and a person or script requests it, who may reuse its name. */
+  public static boolean isRepeatable(KvorumOperation operation) {
+    KvorumOperationSpec spec = operation.getSpec();
+    return (spec.transferLeader() != null
+            || spec.defragment() != null
+            || spec.verifyBackup() != null)
+        && !Authorship.isDeployed(operation);
+  }
+
+  /** Returns how a pending operation ends without running, or nothing if it may run. */
+  public Optional<Verdict> verdict(KvorumOperation operation) {
+    if (replacesData(operation)
+        && !createdAt(operation).isAfter(createdAt(cluster).plus(TOGETHER))) {
+      return Optional.of(
+          new Verdict(
+              Phase.REJECTED,
+              "it was created before or together with its cluster, so it may be meant for an"
+                  + " earlier one; to run it, give it a new name, and to start a cluster from a"
+                  + " backup, set bootstrap.recovery"));
+    }
+    return earlier(operation).map(entry -> repetition(entry, Authorship.isApplied(operation)));
+  }
+
+  /**
+   * A manifest gets its first result. Whoever creates it directly expects a run, and is refused.
+   */
+  private static Verdict repetition(Entry entry, boolean applied) {
+    String advice = "; it is not repeated, so to run it again, give it a new name";
+    if (entry.task().equals(ANY_TASK)) {
+      return new Verdict(
+          Phase.REJECTED, "an operation of this name has already recovered the cluster" + advice);
+    }
+    boolean ended = entry.phase().isFinal();
+    return new Verdict(
+        !applied ? Phase.REJECTED : ended ? entry.phase() : Phase.FAILED,
+        "this operation was already requested at %s, and %s%s"
+            .formatted(
+                entry.created(),
+                ended ? "ended as " + Api.word(entry.phase()) : "was deleted while it ran",
+                advice));
+  }
+
+  /** Whether a finished operation stays, because its manifest would only create it again. */
+  public boolean keeps(KvorumOperation operation) {
+    return keepsByDefault(operation)
+        || (Authorship.isApplied(operation) && earlier(operation).isPresent());
+  }
+
+  /** The part of {@link #keeps} that needs no cluster. */
+  public static boolean keepsByDefault(KvorumOperation operation) {
+    return !isRepeatable(operation)
+        && Authorship.isApplied(operation)
+        && operation.getSpec().ttlSecondsAfterFinished() == KvorumOperationSpec.DEFAULT_TTL_SECONDS;
+  }
+
+  /** Returns the merge patch that records an operation which is no longer pending. */
+  public Map<String, String> patch(KvorumOperation operation) {
+    Map<String, Entry> next = new HashMap<>(entries);
+    Phase phase = operation.getStatus().phase();
+    String name = operation.getMetadata().getName();
+    boolean repeated =
+        earlier(operation)
+            .filter(entry -> !entry.task().equals(ANY_TASK) || phase == Phase.REJECTED)
+            .isPresent();
+    if (!repeated && !isRepeatable(operation)) {
+      next.put(
+          name,
+          new Entry(
+              operation.getMetadata().getCreationTimestamp(),
+              phase,
+              Authorship.isApplied(operation),
+              task(operation),
+              operation.getMetadata().getUid()));
+    }
+    Map<String, String> patch = new HashMap<>();
+    stored.keySet().forEach(key -> patch.put(key, null));
+    next.keySet().stream()
+        .sorted(
+            Comparator.comparing((String key) -> key.equals(name))
+                .thenComparing(key -> next.get(key).applied())
+                .thenComparing(key -> next.get(key).created())
+                .reversed())
+        .limit(CAPACITY)
+        .forEach(key -> patch.put(key, next.get(key).text()));
+    stored.forEach(patch::remove);
+    return patch;
+  }
+
+  private Optional<Entry> earlier(KvorumOperation operation) {
+    return Optional.ofNullable(entries.get(operation.getMetadata().getName()))
+        .filter(entry -> !isRepeatable(operation))
+        .filter(entry -> !entry.uid().equals(operation.getMetadata().getUid()))
+        .filter(
+            entry ->
+                entry.task().equals(ANY_TASK)
+                    ? replacesData(operation)
+                    : entry.task().equals(task(operation)));
+  }
+
+  private static boolean replacesData(KvorumOperation operation) {
+    return operation.getSpec().restoreInPlace() != null
+        || operation.getSpec().recoverQuorum() != null;
+  }
+
+  /** Later releases must compute the same hash, so a new field of a task may have no default. */
+  private static String task(KvorumOperation operation) {
+    ObjectNode spec = KubernetesJson.mapper().valueToTree(operation.getSpec());
+    spec.remove(List.of("ttlSecondsAfterFinished", "deadlineSeconds"));
+    return ServerOptions.sha256(spec.toString()).substring(0, 16);
+  }
+
+  private static Instant createdAt(HasMetadata resource) {
+    return Instant.parse(resource.getMetadata().getCreationTimestamp());
+  }
+}

@@ -1,0 +1,157 @@
+package io.kvorum.operator.plan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumOperation;
+import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
+import io.kvorum.operator.crd.KvorumOperationStatusBuilder;
+import io.kvorum.operator.plan.OperationHistory.Verdict;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class OperationHistoryTest {
+  private static final String RESTORE = "restoreInPlace: {backupRef: a, acknowledgeDataLoss: true}";
+  private static final String FLUX = "{manager: kustomize-controller, operation: Apply}";
+  private static final String APPLY = "{manager: kubectl, operation: Apply}";
+  private static final String CREATE = "{manager: kubectl-create, operation: Update}";
+
+  private final Map<String, String> stored = new HashMap<>();
+  private Instant now = Instant.parse("2026-01-01T00:00:00Z");
+  private KvorumCluster cluster = cluster("");
+
+  private KvorumCluster cluster(String recovered) {
+    return Serialization.unmarshal(
+        "metadata: {creationTimestamp: '%s'}\nstatus: {memory: {recovered: '%s'}}"
+            .formatted(now, recovered),
+        KvorumCluster.class);
+  }
+
+  private KvorumOperation operation(String name, String task, String manager) {
+    now = now.plusSeconds(60);
+    return Serialization.unmarshal(
+        "metadata: {name: %s, uid: u%d, creationTimestamp: '%s', managedFields: [%s]}\n"
+                .formatted(name, now.getEpochSecond(), now, manager)
+            + "spec: {clusterRef: c, %s}".formatted(task),
+        KvorumOperation.class);
+  }
+
+  private OperationHistory history() {
+    return new OperationHistory(cluster, stored);
+  }
+
+  private KvorumOperation record(KvorumOperation operation, Phase phase) {
+    operation.setStatus(KvorumOperationStatusBuilder.builder().phase(phase).build());
+    history().patch(operation).forEach((key, value) -> stored.compute(key, (_, _) -> value));
+    assertThat(history().patch(operation)).isEmpty();
+    return operation;
+  }
+
+  private Optional<Phase> verdict(String name, String task, String manager) {
+    return history().verdict(operation(name, task, manager)).map(Verdict::phase);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        RESTORE,
+        "recoverQuorum: {acknowledgeDataLoss: true}",
+        "restart: {}",
+        "compact: {}",
+        "replaceMember: {member: c-0}",
+        "rotateCertificates: {kind: Leaf}",
+        "promote: {force: true}",
+        "follow: {}"
+      })
+  void aRepetitionGetsTheFirstResult(String task) {
+    for (Phase phase : new Phase[] {Phase.SUCCEEDED, Phase.FAILED, Phase.REJECTED}) {
+      stored.clear();
+      KvorumOperation first = record(operation("o", task, APPLY), phase);
+      assertThat(history().verdict(first)).isEmpty();
+      assertThat(verdict("o", task + ", deadlineSeconds: 5", FLUX)).contains(phase);
+      record(operation("o", task, CREATE), Phase.REJECTED);
+      assertThat(verdict("o", task, APPLY)).contains(phase);
+      assertThat(verdict("o", task, CREATE)).contains(Phase.REJECTED);
+      assertThat(verdict("another-name", task, APPLY)).isEmpty();
+    }
+  }
+
+  @Test
+  void oneThatWasDeletedWhileItRanDoesNotBeginAgain() {
+    record(operation("o", RESTORE, FLUX), Phase.RUNNING);
+    assertThat(verdict("o", RESTORE, FLUX)).contains(Phase.FAILED);
+  }
+
+  @Test
+  void anotherTaskUnderTheSameNameRuns() {
+    record(operation("o", RESTORE, FLUX), Phase.SUCCEEDED);
+    assertThat(verdict("o", RESTORE.replace(": a", ": b"), FLUX)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"transferLeader: {}", "defragment: {}", "verifyBackup: {backupRef: a}"})
+  void aHarmlessTaskIsRepeatedForScriptsButNotForDeploymentTools(String task) {
+    assertThat(history().keeps(record(operation("o", task, APPLY), Phase.SUCCEEDED))).isFalse();
+    assertThat(verdict("o", task, APPLY)).isEmpty();
+    assertThat(history().keeps(record(operation("o", task, FLUX), Phase.SUCCEEDED))).isTrue();
+    assertThat(verdict("o", task, "{manager: argocd-controller}")).contains(Phase.SUCCEEDED);
+  }
+
+  @Test
+  void anAppliedOperationExpiresOnlyOnRequestAndOnlyOnce() {
+    String brief = RESTORE + ", ttlSecondsAfterFinished: 5";
+    assertThat(history().keeps(operation("o", RESTORE, APPLY))).isTrue();
+    assertThat(history().keeps(operation("o", RESTORE, CREATE))).isFalse();
+    assertThat(history().keeps(record(operation("o", brief, APPLY), Phase.SUCCEEDED))).isFalse();
+    assertThat(history().keeps(record(operation("o", brief, APPLY), Phase.SUCCEEDED))).isTrue();
+  }
+
+  @Test
+  void theLastRecoveryOfAnEarlierReleaseIsRememberedBeyondTheNextOne() {
+    cluster = cluster("old");
+    assertThat(verdict("old", RESTORE, FLUX)).contains(Phase.REJECTED);
+    record(operation("new", RESTORE, CREATE), Phase.RUNNING);
+    cluster = cluster("new");
+    record(operation("old", RESTORE, FLUX), Phase.REJECTED);
+    assertThat(verdict("old", RESTORE.replace(": a", ": b"), FLUX)).contains(Phase.REJECTED);
+  }
+
+  @Test
+  void aRecoveryThatArrivesWithItsClusterIsRejected() {
+    KvorumOperation restore = operation("o", RESTORE, FLUX);
+    KvorumOperation transfer = operation("t", "transferLeader: {}", FLUX);
+    cluster = cluster("");
+    assertThat(history().verdict(restore).orElseThrow().message()).contains("bootstrap.recovery");
+    assertThat(history().verdict(transfer)).isEmpty();
+  }
+
+  @Test
+  void operationsWithoutAManifestDisplaceNoOthers() {
+    record(operation("in-git", RESTORE, FLUX), Phase.SUCCEEDED);
+    for (int i = 0; i < OperationHistory.CAPACITY; i++) {
+      stored.put("o" + i, "2026-02-01T00:00:00Z SUCCEEDED created task uid");
+    }
+    record(operation("newest", "compact: {}", CREATE), Phase.SUCCEEDED);
+    assertThat(stored).hasSize(OperationHistory.CAPACITY).containsKeys("in-git", "newest");
+  }
+
+  @Test
+  void aDamagedEntryCountsAsAbsentAndIsRemoved() {
+    stored.put("damaged", "x");
+    assertThat(verdict("damaged", RESTORE, FLUX)).isEmpty();
+    record(operation("o", RESTORE, FLUX), Phase.SUCCEEDED);
+    assertThat(stored).containsOnlyKeys("o");
+  }
+
+  @Test
+  void storedEntriesKeepTheirMeaning() {
+    stored.put("o", "2026-01-01T00:01:00Z SUCCEEDED applied 2a3d8e5222d4ecbd first");
+    assertThat(verdict("o", RESTORE, FLUX)).contains(Phase.SUCCEEDED);
+  }
+}

@@ -1,0 +1,118 @@
+package io.kvorum.operator.runtime.kubernetes;
+
+import io.fabric8.kubernetes.api.model.ConfigMap;
+import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.crd.KvorumOperation;
+import io.kvorum.operator.crd.KvorumOperationStatus;
+import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
+import io.kvorum.operator.crd.KvorumResource;
+import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.plan.OperationHistory;
+import io.kvorum.operator.runtime.Owners;
+import io.kvorum.operator.runtime.RefusedException;
+import java.time.Clock;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/**
+ * Writes the statuses of operations, and keeps each cluster's {@link OperationHistory} in a
+ * ConfigMap. An annotation would make the cluster's own reconcile lose its status writes.
+ */
+public final class OperationRecords {
+  private static final Logger LOG = Logger.getLogger(OperationRecords.class.getName());
+
+  private final KubernetesClient client;
+  private final Clock clock;
+
+  /** The client must keep the field managers of what it reads. */
+  public OperationRecords(KubernetesClient client, Clock clock) {
+    this.client = client;
+    this.clock = clock;
+  }
+
+  /** Reads the operation with its field managers, which caches drop. */
+  public Optional<KvorumOperation> read(KvorumOperation cached) {
+    return Optional.ofNullable(client.resource(cached).get())
+        .filter(found -> found.getMetadata().getUid().equals(cached.getMetadata().getUid()));
+  }
+
+  public OperationHistory history(KvorumCluster cluster) {
+    return history(cluster, client.resource(configMap(cluster)).get());
+  }
+
+  private static OperationHistory history(KvorumCluster cluster, ConfigMap found) {
+    return new OperationHistory(cluster, isOurs(found, cluster) ? found.getData() : Map.of());
+  }
+
+  /** Whether the cluster's reconcile may see the operation. OperationAdmission ends the others. */
+  boolean admits(KvorumCluster cluster, KvorumOperation cached) {
+    return cached.known().phase() != Phase.PENDING
+        || read(cached)
+            .filter(found -> !found.known().phase().isFinal())
+            .filter(found -> history(cluster).verdict(found).isEmpty())
+            .isPresent();
+  }
+
+  /** Records the status in the history, and then writes it unless the operation has changed. */
+  public void write(
+      Optional<KvorumCluster> cluster, KvorumOperation seen, KvorumOperationStatus status) {
+    KvorumOperation stored = read(seen).orElse(seen);
+    boolean current =
+        stored.getMetadata().getResourceVersion().equals(seen.getMetadata().getResourceVersion());
+    if (current && status.phase() != Phase.PENDING) {
+      cluster.ifPresent(one -> record(one, KvorumResource.withStatus(stored, status)));
+    }
+    client.resource(KvorumResource.withStatus(seen, status)).updateStatus();
+  }
+
+  /** Returns whether the history has the operation now. A refusal must not hold up a recovery. */
+  public boolean record(KvorumCluster cluster, KvorumOperation operation) {
+    ConfigMap wanted = configMap(cluster);
+    ConfigMap found = client.resource(wanted).get();
+    Map<String, String> patch = history(cluster, found).patch(operation);
+    if (patch.isEmpty()) {
+      return true;
+    }
+    if (cluster.isMarkedForDeletion()) {
+      return false;
+    }
+    Writes writes = new Writes(client, new RefusalTracker(clock));
+    try {
+      if (!isOurs(found, cluster)) {
+        writes.create(wanted);
+      }
+      // An orphan deletion or a restore has removed the owner.
+      var metadata = Map.of("ownerReferences", List.of(Owners.controlledBy(cluster)));
+      writes.merge(wanted, Map.of("metadata", metadata, "data", patch));
+      return true;
+    } catch (RefusedException e) {
+      LOG.log(
+          Level.WARNING,
+          "{0}/{1}: this operation would run again if it were deleted and created again: {2}",
+          new Object[] {
+            cluster.getMetadata().getNamespace(), operation.getMetadata().getName(), e.getMessage()
+          });
+      return false;
+    }
+  }
+
+  private static boolean isOurs(ConfigMap found, KvorumCluster cluster) {
+    return found != null && Ownership.of(found, configMap(cluster)) == Ownership.Owner.OURS;
+  }
+
+  private static ConfigMap configMap(KvorumCluster cluster) {
+    return new ConfigMapBuilder()
+        .withNewMetadata()
+        .withNamespace(cluster.getMetadata().getNamespace())
+        .withName(cluster.getMetadata().getName() + "-operation-history")
+        .withLabels(Names.labels(cluster.getMetadata().getName()))
+        .withOwnerReferences(Owners.controlledBy(cluster))
+        .endMetadata()
+        .build();
+  }
+}

@@ -1,0 +1,95 @@
+package io.kvorum.operator.runtime.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
+import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.OperationAdmission;
+import io.kvorum.operator.crd.KvorumOperation;
+import io.kvorum.operator.crd.KvorumOperationStatus;
+import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
+import io.kvorum.operator.crd.KvorumOperationStatusBuilder;
+import io.kvorum.operator.crd.KvorumResource;
+import java.time.Clock;
+import org.junit.jupiter.api.Test;
+
+/** Applies the same operation again, as deployment tools and scripts do. */
+class RepeatedOperationsIT extends ApiServerFixture {
+  private static final KvorumOperationStatus LONG_AGO =
+      KvorumOperationStatusBuilder.builder()
+          .observedGeneration(1L)
+          .phase(Phase.SUCCEEDED)
+          .finishedAt("2020-01-01T00:00:00Z")
+          .build();
+
+  private KvorumOperation sync(String manager, String task) {
+    String yaml = "metadata: {name: o, namespace: %s}\nspec: {clusterRef: kv, %s}";
+    return client
+        .resource(Serialization.unmarshal(yaml.formatted(namespace, task), KvorumOperation.class))
+        .fieldManager(manager)
+        .serverSideApply();
+  }
+
+  /** Returns the operation after OperationAdmission has come to rest, or null if it is deleted. */
+  private KvorumOperation admit(KvorumOperation operation) {
+    for (int pass = 0; pass < 4; pass++) {
+      new OperationAdmission(client, Clock.systemUTC()).reconcile(operation, null);
+    }
+    return client.resource(operation).get();
+  }
+
+  private void run() {
+    KvorumOperation seen = runtime.surroundings().operations().getFirst();
+    runtime.writeOperation(KvorumResource.withStatus(seen, LONG_AGO));
+  }
+
+  @Test
+  void anAppliedOperationIsKeptAndDoesNotRunAgainAfterItsDeletion() {
+    KvorumOperation first = sync("kubectl", "restart: {}");
+    run();
+    assertThat(admit(first)).isNotNull();
+    client.resource(first).delete();
+
+    KvorumOperation second = sync("kubectl", "restart: {}");
+    assertThat(runtime().surroundings().operations()).isEmpty();
+    assertThat(admit(second).known().phase()).isEqualTo(Phase.SUCCEEDED);
+    assertThat(admit(second).known().message()).contains("give it a new name");
+  }
+
+  @Test
+  void oneThatAnEarlierReleaseFinishedIsRecordedBeforeItExpires() {
+    String task = "compact: {}, ttlSecondsAfterFinished: 60";
+    KvorumOperation first = sync("kustomize-controller", task);
+    client.resource(KvorumResource.withStatus(first, LONG_AGO)).updateStatus();
+    assertThat(admit(first)).isNull();
+
+    sync("kustomize-controller", task);
+    assertThat(runtime.surroundings().operations()).isEmpty();
+  }
+
+  @Test
+  void aScriptMayReuseTheNameOfAHarmlessOperation() {
+    KvorumOperation first = sync("kubectl", "defragment: {}");
+    run();
+    assertThat(admit(first)).isNull();
+
+    assertThat(admit(sync("kubectl", "defragment: {}")).known().phase()).isEqualTo(Phase.PENDING);
+    assertThat(runtime.surroundings().operations()).hasSize(1);
+  }
+
+  @Test
+  void anOperationThatCannotBeRecordedRunsAndIsKept() {
+    var foreign =
+        new ConfigMapBuilder()
+            .withNewMetadata()
+            .withNamespace(namespace)
+            .withName("kv-operation-history")
+            .endMetadata()
+            .build();
+    client.resource(foreign).create();
+    KvorumOperation first = sync("kubectl", "compact: {}, ttlSecondsAfterFinished: 60");
+    run();
+    assertThat(admit(first).known().phase()).isEqualTo(Phase.SUCCEEDED);
+    assertThat(client.resource(foreign).get().getData()).isEmpty();
+  }
+}
