@@ -710,7 +710,7 @@ spec:
                 pattern: "^([0-9]{1,6}(ms|s|m|h))+$"
                 type: "string"
               extendedStatus:
-                description: "Adds status.featureLevel and status.operator. The plugin of 0.5.0 and the deprecated kvorum-operator-api cannot read a cluster that has them. Default: false."
+                description: "Adds status.featureLevel and status.operator, and status.progress and status.serviceAccountName of the cluster's backups. The plugin of 0.5.0 cannot read these, and the deprecated kvorum-operator-api cannot read the first two. Default: false."
                 type: "boolean"
               healing:
                 description: "The automatic repair of unhealthy members."

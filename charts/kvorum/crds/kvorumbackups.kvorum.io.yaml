@@ -492,7 +492,7 @@ spec:
                 - "Verifying"
                 type: "string"
               progress:
-                description: "How much the running Job has processed."
+                description: "How much the running Job has processed. It needs the cluster's spec.extendedStatus."
                 maxLength: 256
                 type: "string"
               reason:
@@ -504,7 +504,7 @@ spec:
                 maxLength: 64
                 type: "string"
               serviceAccountName:
-                description: "The ServiceAccount of the last Job, unless it was the default."
+                description: "The ServiceAccount of the last Job, unless it was the default. It needs the cluster's spec.extendedStatus."
                 maxLength: 253
                 type: "string"
               size:

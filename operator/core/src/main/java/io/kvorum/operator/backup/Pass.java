@@ -55,6 +55,12 @@ final class Pass {
   }
 
   BackupPlan finish() {
+    if (seen.cluster().filter(cluster -> Boolean.TRUE.equals(cluster.getSpec().extendedStatus())).isEmpty()) {
+      // The plugin of 0.5.0 fails on these fields. The message and the condition ServiceAccount have the same facts.
+      status.progress(null).serviceAccountName(null);
+    } else if (!status.build().jobServiceAccount().isEmpty()) {
+      status.serviceAccountName(status.build().jobServiceAccount());
+    }
     return new BackupPlan(status.message(cut(status.message())).build(), action, events, requeue);
   }
 

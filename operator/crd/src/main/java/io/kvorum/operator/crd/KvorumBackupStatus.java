@@ -51,9 +51,13 @@ public record KvorumBackupStatus(
     @JsonPropertyDescription("Why the backup failed, what it is waiting for, or its progress.")
         @Size(max = Api.MESSAGE)
         String message,
-    @JsonPropertyDescription("How much the running Job has processed.") @Size(max = 256)
+    @JsonPropertyDescription(
+            "How much the running Job has processed. It needs the cluster's spec.extendedStatus.")
+        @Size(max = 256)
         String progress,
-    @JsonPropertyDescription("The ServiceAccount of the last Job, unless it was the default.")
+    @JsonPropertyDescription(
+            "The ServiceAccount of the last Job, unless it was the default. It needs the cluster's"
+                + " spec.extendedStatus.")
         @Size(max = Api.NAME)
         String serviceAccountName,
     @JsonPropertyDescription(

@@ -166,8 +166,10 @@ public record KvorumClusterSpec(
                 + " kvorum.io/inject. Default: the pods in the cluster's own namespace.")
         InjectionSpec injection,
     @JsonPropertyDescription(
-            "Adds status.featureLevel and status.operator. The plugin of 0.5.0 and the deprecated"
-                + " kvorum-operator-api cannot read a cluster that has them. Default: false.")
+            "Adds status.featureLevel and status.operator, and status.progress and"
+                + " status.serviceAccountName of the cluster's backups. The plugin of 0.5.0 cannot"
+                + " read these, and the deprecated kvorum-operator-api cannot read the first two."
+                + " Default: false.")
         Boolean extendedStatus) {
 
   /** Quota that the server uses when none is given, in bytes. */
