@@ -68,9 +68,9 @@ spec:
                 description: "Which backups are kept."
                 properties:
                   keepFor:
-                    description: "How long to keep backups after they have completed, for example 720h."
+                    description: "How long to keep backups after they have completed, for example 30d."
                     maxLength: 32
-                    pattern: "^([0-9]{1,6}(ms|s|m|h))+$"
+                    pattern: "^([0-9]{1,6}(ms|s|m|h|d))+$"
                     type: "string"
                   keepLast:
                     description: "How many successful backups to keep, for example 14. A backup is kept if this or keepFor covers it. The newest backup and the newest verified one are always kept."

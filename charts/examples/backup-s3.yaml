@@ -49,6 +49,6 @@ spec:
   schedule: "0 3 * * *"
   timeZone: Europe/Berlin
   retention:
-    keepFor: 720h
+    keepFor: 30d
   verify:
     every: 7

@@ -62,6 +62,9 @@
                 <replaceregexp match="^( +)(default|enum):.*\R(\1[ -] .*\R)*" replace="" flags="gm" encoding="UTF-8">
                   <fileset dir="${project.build.directory}/crds"/>
                 </replaceregexp>
+                <!-- quotaBytes was published as a Long, before it also took a quantity. -->
+                <replaceregexp match="^( +quotaBytes:\R(?:.*\R)+? +)x-kubernetes-int-or-string: true" replace="\1type: integer" flags="m" encoding="UTF-8"
+                    file="${project.build.directory}/crds/kvorumclusters.kvorum.io.yaml"/>
               </target>
             </configuration>
           </execution>
@@ -75,6 +78,14 @@
             <configuration>
               <target>
                 <replace dir="${project.build.directory}/generated-sources/crds" token="api.model.IntOrString" value="api.model.Quantity" encoding="UTF-8"/>
+                <replace file="${project.build.directory}/generated-sources/crds/io/kvorum/v1alpha1/KvorumClusterSpec.java" token="private Long quotaBytes;"
+                    value="@com.fasterxml.jackson.databind.annotation.JsonDeserialize(using = ByteCountReader.class) private Long quotaBytes;" encoding="UTF-8" failOnNoReplacements="true"/>
+                <copy file="${project.basedir}/../../operator/crd/src/main/java/io/kvorum/operator/crd/ByteCountReader.java" todir="${project.build.directory}/generated-sources/crds/io/kvorum/v1alpha1" encoding="UTF-8">
+                  <filterchain>
+                    <replacestring from="io.kvorum.operator.crd" to="io.kvorum.v1alpha1"/>
+                    <replacestring from="public final class" to="final class"/>
+                  </filterchain>
+                </copy>
               </target>
             </configuration>
           </execution>

@@ -88,7 +88,7 @@ spec:
                     type: "string"
                   retention:
                     default: "1h"
-                    description: "How much history to keep: a duration such as 1h, or a number of revisions such as 10000. Default: 1h."
+                    description: "How much history to keep: a duration such as 1h or 7d in mode Periodic, where a number without a unit means hours, or a number of revisions in mode Revision. Default: 1h."
                     maxLength: 32
                     type: "string"
                 type: "object"
@@ -127,7 +127,7 @@ spec:
                         default: "5m"
                         description: "Time from the end of one backup to the start of the next delta. It determines how much data you can lose (the RPO). Default: 5m."
                         maxLength: 32
-                        pattern: "^([0-9]{1,6}(ms|s|m|h))+$"
+                        pattern: "^([0-9]{1,6}(ms|s|m|h|d))+$"
                         type: "string"
                       maxBytes:
                         anyOf:
@@ -323,7 +323,7 @@ spec:
                     type: "string"
                 type: "object"
               bootstrap:
-                description: "The data that a new cluster starts with. It is read once and cannot be changed. Default: the cluster adopts the PVCs of an earlier cluster of this name, or starts empty if there are none."
+                description: "The data that a new cluster starts with. Once the cluster has started, it can be added, changed and removed without effect. Default: the cluster adopts the PVCs of an earlier cluster of this name, or starts empty if there are none."
                 properties:
                   empty:
                     description: "Starts the cluster empty even if a deleted cluster of the same name has left PVCs. They are kept, but not used. If false, the new cluster adopts them."
@@ -725,13 +725,13 @@ spec:
                     default: "5m"
                     description: "How long a member may be unhealthy without progress before its pod is re-created on the same PVC. Default: 5m."
                     maxLength: 32
-                    pattern: "^([0-9]{1,6}(ms|s|m|h))+$"
+                    pattern: "^([0-9]{1,6}(ms|s|m|h|d))+$"
                     type: "string"
                   replaceAfter:
                     default: "15m"
                     description: "How long a member may be unhealthy without progress before it is replaced by a new member with a new PVC. The other members must have a quorum. Default: 15m."
                     maxLength: 32
-                    pattern: "^([0-9]{1,6}(ms|s|m|h))+$"
+                    pattern: "^([0-9]{1,6}(ms|s|m|h|d))+$"
                     type: "string"
                 type: "object"
               heartbeatInterval:
@@ -1881,9 +1881,14 @@ spec:
                     type: "array"
                 type: "object"
               quotaBytes:
-                description: "The maximum size of the database in bytes, at least 64 MiB. When it is reached, writes are rejected until space is freed. Default: 2147483648 (2 GiB)."
+                description: "The maximum size of the database, in bytes or as a quantity such as 8Gi, and at least 64Mi. When it is reached, writes are rejected until space is freed. Default: 2147483648 (2 GiB)."
+                minLength: 1
                 minimum: 67108864
-                type: "integer"
+                pattern: "^[0-9]{1,15}$|^[0-9]{1,6}([.][0-9]{1,3})?([KMGT]i|[kMGT])$"
+                x-kubernetes-int-or-string: true
+                x-kubernetes-validations:
+                - message: "quotaBytes must be at least 64Mi"
+                  rule: "quantity(string(self)).asApproximateFloat() >= 67108864.0"
               quotas:
                 description: "Limits on the keys below prefixes. A write over a quota is rejected, and writes to other prefixes continue. The operator removes only the quotas that it has set."
                 items:
@@ -2127,7 +2132,7 @@ spec:
                 properties:
                   rebalanceAfter:
                     description: "How long a better node must be usable before a member moves there, for example 1h, or never. Default: the annotation kvorum.io/rebalance-after, or 5m."
-                    pattern: "^(never|[0-9]{1,6}[smh])$"
+                    pattern: "^(never|[0-9]{1,6}[smhd])$"
                     type: "string"
                   require:
                     description: "Makes the spread over nodes (Node) or zones (Zone) mandatory. A pod that would break it stays Pending. Default: the spread is only preferred."
@@ -2249,7 +2254,7 @@ spec:
                 properties:
                   caOverlap:
                     description: "How long clients get to load their files at each step of a change of CA, for example 24h. Default: the annotation kvorum.io/ca-overlap, or 2m."
-                    pattern: "^[0-9]{1,6}[smh]$"
+                    pattern: "^[0-9]{1,6}[smhd]$"
                     type: "string"
                   client:
                     default:
@@ -2454,8 +2459,6 @@ spec:
             - "version"
             type: "object"
             x-kubernetes-validations:
-            - message: "bootstrap is read once and cannot be changed"
-              rule: "has(self.bootstrap) == has(oldSelf.bootstrap) && (!has(self.bootstrap) || self.bootstrap == oldSelf.bootstrap)"
             - message: "auth requires TLS for clients"
               rule: "!(has(self.auth) && self.auth.enabled) || (has(self.tls) && self.tls.client.mode != 'Disabled')"
             - message: "TLS between peers cannot be enabled or disabled after the cluster is created"
@@ -2481,7 +2484,7 @@ spec:
             - message: "config.compact-hash-check-time must be a positive duration such as 1m"
               rule: "!has(self.config) || self.config.all(k, !k.matches('^(compact-hash-check-time)$') || (self.config[k].matches('^(|[0-9]{1,18}|([0-9]{1,6}([.][0-9]+)?(ns|us|ms|s|m|h))+)$') && self.config[k].matches('^(|.*[1-9].*)$')) || (has(oldSelf.config) && k in oldSelf.config && oldSelf.config[k] == self.config[k]))"
             - message: "autoCompaction.retention must be a number in mode Revision, and a duration such as 24h in mode Periodic"
-              rule: "!has(self.autoCompaction) || (has(oldSelf.autoCompaction) && self.autoCompaction == oldSelf.autoCompaction) || (self.autoCompaction.mode == 'Revision' ? self.autoCompaction.retention.matches('^([0-9]{0,18})$') : self.autoCompaction.retention.matches('^([0-9]{0,6}|([0-9]{1,6}([.][0-9]+)?(ns|us|ms|s|m|h))+)$'))"
+              rule: "!has(self.autoCompaction) || (has(oldSelf.autoCompaction) && self.autoCompaction == oldSelf.autoCompaction) || (self.autoCompaction.mode == 'Revision' ? self.autoCompaction.retention.matches('^([0-9]{0,18})$') : self.autoCompaction.retention.matches('^([0-9]{0,6}|[0-9]{1,4}d([0-9]{1,4}[hms]){0,3}|([0-9]{1,6}([.][0-9]+)?(ns|us|ms|s|m|h))+)$'))"
             - message: "azure, serverSideEncryption, kmsKeyID, compress and asOf need version 0.4.0 or later; raise the version, or remove them"
               rule: "!self.version.matches('^(0[.][123][.].*)$') || !(((has(self.backup) && has(self.backup.destination)) && has(self.backup.destination.azure)) || (((has(self.backup) && has(self.backup.destination)) && has(self.backup.destination.s3)) && has(self.backup.destination.s3.serverSideEncryption)) || (((has(self.backup) && has(self.backup.destination)) && has(self.backup.destination.s3)) && has(self.backup.destination.s3.kmsKeyID)) || (((has(self.bootstrap) && has(self.bootstrap.recovery)) && has(self.bootstrap.recovery.source)) && has(self.bootstrap.recovery.source.azure)) || ((((has(self.bootstrap) && has(self.bootstrap.recovery)) && has(self.bootstrap.recovery.source)) && has(self.bootstrap.recovery.source.s3)) && has(self.bootstrap.recovery.source.s3.serverSideEncryption)) || ((((has(self.bootstrap) && has(self.bootstrap.recovery)) && has(self.bootstrap.recovery.source)) && has(self.bootstrap.recovery.source.s3)) && has(self.bootstrap.recovery.source.s3.kmsKeyID)) || (((has(self.bootstrap) && has(self.bootstrap.etcdSnapshot)) && has(self.bootstrap.etcdSnapshot.source)) && has(self.bootstrap.etcdSnapshot.source.azure)) || ((((has(self.bootstrap) && has(self.bootstrap.etcdSnapshot)) && has(self.bootstrap.etcdSnapshot.source)) && has(self.bootstrap.etcdSnapshot.source.s3)) && has(self.bootstrap.etcdSnapshot.source.s3.serverSideEncryption)) || ((((has(self.bootstrap) && has(self.bootstrap.etcdSnapshot)) && has(self.bootstrap.etcdSnapshot.source)) && has(self.bootstrap.etcdSnapshot.source.s3)) && has(self.bootstrap.etcdSnapshot.source.s3.kmsKeyID)) || ((has(self.bootstrap) && has(self.bootstrap.recovery)) && has(self.bootstrap.recovery.asOf)) || ((has(self.backup) && has(self.backup.compress)) ? self.backup.compress : false))"
             - message: "podTemplate.labels has an invalid key; use a name such as team or example.com/team"
@@ -3066,10 +3069,12 @@ spec:
           rule: "oldSelf.hasValue() || self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')"
         - message: "removing spec.standby does not promote a standby; run kubectl kvorum promote first"
           rule: "!has(oldSelf.spec) || !has(oldSelf.spec.standby) || (has(self.spec) && has(self.spec.standby)) || !has(oldSelf.status) || !has(oldSelf.status.standby) || !has(oldSelf.status.standby.state) || oldSelf.status.standby.state in ['None', 'Promoted']"
+        - message: "bootstrap cannot be changed until the cluster has started; wait, or create the cluster again"
+          rule: "!has(self.spec) || !has(oldSelf.spec) || (has(oldSelf.status) && has(oldSelf.status.clusterID)) || (has(self.spec.bootstrap) ? has(oldSelf.spec.bootstrap) && self.spec.bootstrap == oldSelf.spec.bootstrap : !has(oldSelf.spec.bootstrap))"
         - message: "spec cannot be removed"
           rule: "has(self.spec) || !has(oldSelf.spec)"
         - message: "quotaBytes must stay a tenth above the size of the database, or writes would fail; delete keys, compact and defragment first"
-          rule: "((has(self.spec) && has(self.spec.quotaBytes)) ? self.spec.quotaBytes : 2147483648) >= ((has(oldSelf.spec) && has(oldSelf.spec.quotaBytes)) ? oldSelf.spec.quotaBytes : 2147483648) || !(has(oldSelf.status) && has(oldSelf.status.members)) || oldSelf.status.members.all(m, !has(m.databaseBytes) || m.databaseBytes + m.databaseBytes / 10 < ((has(self.spec) && has(self.spec.quotaBytes)) ? self.spec.quotaBytes : 2147483648))"
+          rule: "!(has(oldSelf.status) && has(oldSelf.status.members)) || [((has(self.spec) && has(self.spec.quotaBytes)) ? quantity(string(self.spec.quotaBytes)).asApproximateFloat() : 2147483648.0)].all(q, q >= ((has(oldSelf.spec) && has(oldSelf.spec.quotaBytes)) ? quantity(string(oldSelf.spec.quotaBytes)).asApproximateFloat() : 2147483648.0) || oldSelf.status.members.all(m, !has(m.databaseBytes) || double(m.databaseBytes + m.databaseBytes / 10) < q))"
     served: true
     storage: true
     subresources:

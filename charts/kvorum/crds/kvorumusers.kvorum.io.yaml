@@ -129,7 +129,7 @@ spec:
                     default: "24h"
                     description: "How long the old credentials keep working after a rotation. They work longer while a running container has them in environment variables or a subPath mount. Default: 24h."
                     maxLength: 32
-                    pattern: "^([0-9]{1,6}(ms|s|m|h))+$"
+                    pattern: "^([0-9]{1,6}(ms|s|m|h|d))+$"
                     type: "string"
                   schedule:
                     description: "A cron expression with five fields, for example 0 3 1 * * for once a month. Default: credentials are rotated only when the annotation kvorum.io/rotate changes."

@@ -76,7 +76,7 @@ var rules = append([]rule{
 	{"the name must start with a letter and have only lowercase letters",
 		[]change{named("shop.v2", cluster(small)), named("2024-orders", cluster(small))},
 		[]change{named("orders-2024", cluster(small))}},
-	{"bootstrap is read once",
+	{"bootstrap cannot be changed until the cluster has started",
 		[]change{both(small, "", "bootstrap: {recovery: {backupRef: b}}"), both(small, "bootstrap: {recovery: {backupRef: b}}", ""),
 			both(small, "bootstrap: {recovery: {backupRef: b}}", "bootstrap: {recovery: {backupRef: other}}")},
 		[]change{both(small, "bootstrap: {recovery: {backupRef: b}}", "bootstrap: {recovery: {backupRef: b}}, replicas: 5"), cluster(small + ", bootstrap: {recovery: {location: 's3://b/p'}}")}},

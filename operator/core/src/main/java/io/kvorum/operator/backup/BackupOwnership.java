@@ -7,6 +7,7 @@ import io.kvorum.operator.crd.BootstrapSpec;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.desired.InitialBootstrap;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
@@ -153,6 +154,6 @@ public final class BackupOwnership {
   }
 
   private Optional<BootstrapSpec.Recovery> recovery() {
-    return Optional.ofNullable(cluster.getSpec().bootstrap()).map(BootstrapSpec::recovery);
+    return InitialBootstrap.of(cluster).map(BootstrapSpec::recovery);
   }
 }

@@ -6,6 +6,7 @@ import io.kvorum.operator.crd.BackupSpec.Destination;
 import io.kvorum.operator.crd.BootstrapSpec;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterSpec;
+import io.kvorum.operator.desired.InitialBootstrap;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -71,7 +72,7 @@ final class DestinationRules {
   private static Stream<Destination> destinationsOf(KvorumCluster cluster) {
     return Stream.concat(
         Optional.ofNullable(cluster.getSpec().backup()).map(BackupSpec::destination).stream(),
-        Optional.ofNullable(cluster.getSpec().bootstrap())
+        InitialBootstrap.of(cluster)
             .map(BootstrapSpec::recovery)
             .map(BootstrapSpec.Recovery::source)
             .stream());

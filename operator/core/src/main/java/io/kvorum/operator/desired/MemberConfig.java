@@ -94,7 +94,7 @@ public final class MemberConfig {
     }
     if (spec.autoCompaction() != null) {
       values.put("auto-compaction-mode", spec.autoCompaction().mode().name().toLowerCase(Locale.ROOT));
-      values.put("auto-compaction-retention", spec.autoCompaction().retention());
+      values.put("auto-compaction-retention", spec.autoCompaction().serverRetention());
     }
     millis(values, "heartbeat-interval", spec.heartbeatInterval());
     millis(values, "election-timeout", spec.electionTimeout());

@@ -153,10 +153,10 @@ public final class NetworkPolicies {
   private static Stream<BackupSpec.Destination> buckets(KvorumCluster cluster) {
     return Stream.of(
             Optional.ofNullable(cluster.getSpec().backup()).map(BackupSpec::destination),
-            Optional.ofNullable(cluster.getSpec().bootstrap())
+            InitialBootstrap.of(cluster)
                 .map(BootstrapSpec::recovery)
                 .map(BootstrapSpec.Recovery::source),
-            Optional.ofNullable(cluster.getSpec().bootstrap())
+            InitialBootstrap.of(cluster)
                 .map(BootstrapSpec::etcdSnapshot)
                 .map(BootstrapSpec.EtcdSnapshot::source))
         .flatMap(Optional::stream)

@@ -34,6 +34,7 @@ public enum EventReason {
   INTERRUPTED(false),
   BLOCKED(false),
   SPEC_REJECTED(true),
+  SPEC_AMBIGUOUS(true),
   UNKNOWN_FIELDS(true),
   TRIAL_FAILED(true),
   SPEC_ACCEPTED(false),

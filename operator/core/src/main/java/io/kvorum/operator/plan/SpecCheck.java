@@ -1,5 +1,6 @@
 package io.kvorum.operator.plan;
 
+import io.kvorum.operator.crd.AutoCompactionSpec;
 import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.desired.ConfigOptions;
 import io.kvorum.operator.observe.Unsupported;
@@ -64,6 +65,11 @@ public final class SpecCheck {
     List<String> missing = situation.facts().missingSecrets();
     return missing.isEmpty() ? Optional.empty() : Optional.of(new Refusal(
         Reason.MISSING_SECRET, missing.stream().map(name -> "secret " + name + (name.contains(" ") ? "" : " does not exist")).collect(Collectors.joining("; "))));
+  }
+
+  /** Describes a setting that is carried out, but probably does not mean what its author thinks. */
+  public static Optional<String> warning(KvorumClusterSpec spec) {
+    return Optional.ofNullable(spec.autoCompaction()).flatMap(AutoCompactionSpec::warning);
   }
 
   private static Optional<String> versionRefusal(Situation situation) {

@@ -295,7 +295,7 @@ final class Conditions {
   private void accepted() {
     Optional<SpecCheck.Refusal> refusal = SpecCheck.check(situation);
     set("SpecAccepted", refusal.isPresent() ? Status.FALSE : Status.TRUE, refusal.map(found -> Api.word(found.reason())).orElse("Accepted"),
-        refusal.map(SpecCheck.Refusal::message).orElse(""));
+        refusal.map(SpecCheck.Refusal::message).or(() -> SpecCheck.warning(situation.spec())).orElse(""));
   }
 
   private void identity() {

@@ -1,9 +1,11 @@
 package io.kvorum.operator.users;
 
 import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.BootstrapSpec;
 import io.kvorum.operator.crd.Condition.Status;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.StandbyStatus;
+import io.kvorum.operator.desired.InitialBootstrap;
 import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.observe.CredentialsReport.Reason;
 import io.kvorum.operator.workload.Account;
@@ -63,7 +65,7 @@ public record InheritedUsers(String origin, Set<String> names) {
     return cluster.readOnlyStandby()
         || promotion(cluster).isPresent()
         || stored(cluster).isPresent()
-        || (cluster.getSpec().bootstrap() != null && cluster.getSpec().bootstrap().restores());
+        || InitialBootstrap.of(cluster).filter(BootstrapSpec::restores).isPresent();
   }
 
   /** Returns the record that the cluster should have now. */

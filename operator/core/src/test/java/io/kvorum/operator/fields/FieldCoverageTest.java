@@ -53,6 +53,9 @@ class FieldCoverageTest {
 
   /** Returns a value with the largest numbers and the shortest strings that the schema allows. */
   private static Object extreme(JsonNode schema) {
+    if (schema.has("x-kubernetes-int-or-string") && schema.has("pattern")) {
+      return "999999.999Ti";
+    }
     return switch (schema.path("type").asText()) {
       case "object" ->
           schema.has("additionalProperties")

@@ -37,7 +37,12 @@ class ReleasedSchemasTest {
       differences.add(path + " is gone");
       return;
     }
+    boolean widened =
+        released.path("type").asText().equals("integer")
+            && current.has("x-kubernetes-int-or-string");
     current.properties().stream()
+        // A pattern does not apply to the numbers that the release accepted.
+        .filter(keyword -> !(widened && keyword.getKey().equals("pattern")))
         .filter(
             keyword ->
                 narrows(

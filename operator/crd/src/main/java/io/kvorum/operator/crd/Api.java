@@ -27,8 +27,11 @@ public final class Api {
   /** Longest message in a status. */
   public static final int MESSAGE = 2048;
 
-  /** A duration as Kubernetes users write it: whole numbers of ms, s, m or h, e.g. {@code 1h30m}. */
-  public static final String DURATION = "^([0-9]{1,6}(ms|s|m|h))+$";
+  /** A duration as Kubernetes users write it: whole numbers of ms, s, m, h or d (24 hours), e.g. {@code 1h30m}. */
+  public static final String DURATION = "^([0-9]{1,6}(ms|s|m|h|d))+$";
+
+  /** A {@link #DURATION} that CEL's duration() can read, which knows no days. */
+  public static final String SHORT_DURATION = "^([0-9]{1,6}(ms|s|m|h))+$";
 
   /** Value of a label. */
   public static final String LABEL = "^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$";
@@ -42,7 +45,7 @@ public final class Api {
   /** One line of text. */
   public static final String LINE = "^[^\\x00-\\x1f\\x7f]*$";
 
-  private static final Pattern PART = Pattern.compile("([0-9]{1,6})(ms|s|m|h)");
+  private static final Pattern PART = Pattern.compile("([0-9]{1,6})(ms|s|m|h|d)");
 
   /** An enum whose constants are written as {@link Api#word} shows them. */
   @EnumNaming(EnumNamingStrategies.UpperCamelCaseStrategy.class)
@@ -63,6 +66,7 @@ public final class Api {
         case "ms" -> Duration.ofMillis(number);
         case "s" -> Duration.ofSeconds(number);
         case "m" -> Duration.ofMinutes(number);
+        case "d" -> Duration.ofDays(number);
         default -> Duration.ofHours(number);
       });
     }

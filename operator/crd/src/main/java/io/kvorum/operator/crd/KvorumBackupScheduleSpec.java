@@ -71,7 +71,7 @@ public record KvorumBackupScheduleSpec(
           @Max(1000)
           Integer keepLast,
       @JsonPropertyDescription(
-              "How long to keep backups after they have completed, for example 720h.")
+              "How long to keep backups after they have completed, for example 30d.")
           @Size(max = 32)
           @Pattern(Api.DURATION)
           String keepFor) {

@@ -36,6 +36,15 @@ import io.fabric8.kubernetes.model.annotation.Version;
             + " !has(oldSelf.status.standby.state) || oldSelf.status.standby.state in ['None',"
             + " 'Promoted']",
     message = "removing spec.standby does not promote a standby; run kubectl kvorum promote first")
+@ValidationRule(
+    value =
+        "!has(self.spec) || !has(oldSelf.spec) || (has(oldSelf.status) &&"
+            + " has(oldSelf.status.clusterID)) || (has(self.spec.bootstrap) ?"
+            + " has(oldSelf.spec.bootstrap) && self.spec.bootstrap == oldSelf.spec.bootstrap :"
+            + " !has(oldSelf.spec.bootstrap))",
+    message =
+        "bootstrap cannot be changed until the cluster has started; wait, or create the cluster"
+            + " again")
 @AdditionalPrinterColumn(
     name = "Ready",
     jsonPath = ".status.conditions[?(@.type==\"Ready\")].status",

@@ -2,6 +2,7 @@ package io.kvorum.operator.crd;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import io.fabric8.generator.annotation.Default;
 import io.fabric8.generator.annotation.Min;
 import io.fabric8.generator.annotation.Pattern;
@@ -18,11 +19,6 @@ import java.util.Map;
  * a file read on a laptop means the same.
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
-@ValidationRule(
-    value =
-        "has(self.bootstrap) == has(oldSelf.bootstrap) && (!has(self.bootstrap) || self.bootstrap"
-            + " == oldSelf.bootstrap)",
-    message = "bootstrap is read once and cannot be changed")
 @ValidationRule(
     value =
         "!(has(self.auth) && self.auth.enabled) || (has(self.tls) && self.tls.client.mode !="
@@ -86,9 +82,11 @@ public record KvorumClusterSpec(
         @Size(max = 64)
         Map<String, @Size(max = 1024) String> config,
     @JsonPropertyDescription(
-            "The maximum size of the database in bytes, at least 64 MiB. When it is reached, writes"
-                + " are rejected until space is freed. Default: 2147483648 (2 GiB).")
+            "The maximum size of the database, in bytes or as a quantity such as 8Gi, and at least"
+                + " 64Mi. When it is reached, writes are rejected until space is freed. Default:"
+                + " 2147483648 (2 GiB).")
         @Min(67108864)
+        @JsonDeserialize(using = ByteCountReader.class)
         Long quotaBytes,
     @JsonPropertyDescription(
             "Limits on the keys below prefixes. A write over a quota is rejected, and writes to"
@@ -102,13 +100,13 @@ public record KvorumClusterSpec(
             "How often the leader sends heartbeats, for example 100ms. It should be close to the"
                 + " round-trip time between members. Default: the server's default.")
         @Size(max = 32)
-        @Pattern(Api.DURATION)
+        @Pattern(Api.SHORT_DURATION)
         String heartbeatInterval,
     @JsonPropertyDescription(
             "How long members wait for the leader before they elect a new one, for example 1s. It"
                 + " is usually ten times heartbeatInterval. Default: the server's default.")
         @Size(max = 32)
-        @Pattern(Api.DURATION)
+        @Pattern(Api.SHORT_DURATION)
         String electionTimeout,
     @JsonPropertyDescription(
             "CPU and memory of each member's container. The JVM uses half of a memory limit for its"
@@ -145,9 +143,9 @@ public record KvorumClusterSpec(
                 + " create a KvorumBackupSchedule.")
         BackupSpec backup,
     @JsonPropertyDescription(
-            "The data that a new cluster starts with. It is read once and cannot be changed."
-                + " Default: the cluster adopts the PVCs of an earlier cluster of this name, or"
-                + " starts empty if there are none.")
+            "The data that a new cluster starts with. Once the cluster has started, it can be"
+                + " added, changed and removed without effect. Default: the cluster adopts the PVCs"
+                + " of an earlier cluster of this name, or starts empty if there are none.")
         BootstrapSpec bootstrap,
     @JsonPropertyDescription(
             "Makes a new cluster a read-only copy of another etcd or Kvorum cluster, until a"

@@ -14,7 +14,7 @@ public record SpreadSpec(
     @JsonPropertyDescription(
             "How long a better node must be usable before a member moves there, for example 1h, or"
                 + " never. Default: the annotation kvorum.io/rebalance-after, or 5m.")
-        @Pattern("^(never|[0-9]{1,6}[smh])$")
+        @Pattern("^(never|[0-9]{1,6}[smhd])$")
         String rebalanceAfter) {
 
   /** A failure domain. */

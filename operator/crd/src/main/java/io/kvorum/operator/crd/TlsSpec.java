@@ -19,7 +19,7 @@ public record TlsSpec(
         @Default("{\"mode\":\"Managed\"}") Plane peer,
     @JsonPropertyDescription(
         "How long clients get to load their files at each step of a change of CA, for example 24h. Default: the annotation kvorum.io/ca-overlap, or 2m.")
-        @Pattern("^[0-9]{1,6}[smh]$") String caOverlap) {
+        @Pattern("^[0-9]{1,6}[smhd]$") String caOverlap) {
   public static final String DEFAULT = "{\"client\":{\"mode\":\"Managed\"},\"peer\":{\"mode\":\"Managed\"}}";
 
   /** Certificates from an authority of the operator's own on both planes, certificates of clients optional. */

@@ -93,18 +93,28 @@ final class ChangeRules {
 
   /** The status has the sizes rounded down by up to a tenth. */
   private static void quota(JSONSchemaProps root) {
-    String fallback = Long.toString(KvorumClusterSpec.DEFAULT_QUOTA);
-    String quota = orElse("self.spec.quotaBytes", fallback);
+    JSONSchemaProps field = root.getProperties().get("spec").getProperties().get("quotaBytes");
+    field.setType(null);
+    field.setFormat(null);
+    field.setXKubernetesIntOrString(true);
+    field.setPattern("^[0-9]{1,15}$|^[0-9]{1,6}([.][0-9]{1,3})?([KMGT]i|[kMGT])$");
+    add(field, bytes("self") + " >= 67108864.0", "quotaBytes must be at least 64Mi");
     add(
         root,
-        "%s >= %s || !%s || oldSelf.status.members.all(m, !has(m.databaseBytes) || m.databaseBytes + m.databaseBytes / 10 < %s)"
-            .formatted(
-                quota,
-                orElse("oldSelf.spec.quotaBytes", fallback),
-                has("oldSelf.status.members"),
-                quota),
+        "!%s || [%s].all(q, q >= %s || oldSelf.status.members.all(m, !has(m.databaseBytes) || double(m.databaseBytes + m.databaseBytes / 10) < q))"
+            .formatted(has("oldSelf.status.members"), quota("self"), quota("oldSelf")),
         "quotaBytes must stay a tenth above the size of the database, or writes would fail; delete"
             + " keys, compact and defragment first");
+  }
+
+  private static String quota(String cluster) {
+    String path = cluster + ".spec.quotaBytes";
+    return "(%s ? %s : %d.0)".formatted(has(path), bytes(path), KvorumClusterSpec.DEFAULT_QUOTA);
+  }
+
+  /** A quantity with a fraction, such as 1.5Gi, has no asInteger(). */
+  private static String bytes(String value) {
+    return "quantity(string(" + value + ")).asApproximateFloat()";
   }
 
   private static void timing(JSONSchemaProps spec) {
@@ -185,7 +195,8 @@ final class ChangeRules {
             "(self.autoCompaction.mode == 'Revision' ? %s : %s)"
                 .formatted(
                     matches(retention, "[0-9]{0,18}"),
-                    matches(retention, "[0-9]{0,6}|" + DURATION))),
+                    matches(
+                        retention, "[0-9]{0,6}|[0-9]{1,4}d([0-9]{1,4}[hms]){0,3}|" + DURATION))),
         "autoCompaction.retention must be a number in mode Revision, and a duration such as 24h in"
             + " mode Periodic");
   }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceDefinition;
 import io.fabric8.kubernetes.api.model.apiextensions.v1.JSONSchemaProps;
 import io.fabric8.kubernetes.client.CustomResource;
+import io.fabric8.kubernetes.client.utils.Serialization;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +37,7 @@ class CrdsTest {
     for (Path place : FOLDERS) {
       written(place.resolve(CustomResource.getCRDName(kind) + ".yaml"), made);
     }
-    assertThat(made.length()).as("fits the annotation of a client-side apply").isLessThan(200_000);
+    assertThat(Serialization.asJson(CrdGeneration.of(kind, folder)).length()).as("fits the annotation of a client-side apply, which holds JSON").isLessThan(200_000);
   }
 
   @ParameterizedTest

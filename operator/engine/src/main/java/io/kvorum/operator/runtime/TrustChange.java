@@ -275,7 +275,7 @@ final class TrustChange {
   }
 
   private Optional<Duration> configuredOverlap() {
-    return overlapText().filter(text -> text.matches("[0-9]{1,6}[smh]")).map(Api::duration);
+    return overlapText().filter(text -> text.matches("[0-9]{1,6}[smhd]")).map(Api::duration);
   }
 
   /**

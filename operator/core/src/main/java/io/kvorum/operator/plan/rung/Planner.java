@@ -130,6 +130,10 @@ public final class Planner {
     } else if (refusedBefore.isPresent()) {
       draft.event(EventReason.SPEC_ACCEPTED, "", "the spec is accepted");
     }
+    String before = situation.status().condition("SpecAccepted").map(Condition::message).orElse("");
+    SpecCheck.warning(situation.spec())
+        .filter(warning -> refusal.isEmpty() && !warning.equals(before))
+        .ifPresent(warning -> draft.event(EventReason.SPEC_AMBIGUOUS, "", warning));
   }
 
   /** Emits one Event for each new reason of the condition CredentialsKept that needs attention. */

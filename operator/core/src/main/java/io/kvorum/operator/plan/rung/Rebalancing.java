@@ -287,7 +287,7 @@ public final class Rebalancing implements Rung {
   /** Returns how long a node must have been usable, or nothing if moves are turned off. */
   private static Optional<Duration> delay(Situation situation) {
     return Optional.of(delayText(situation))
-        .filter(text -> text.matches("[0-9]{1,6}[smh]"))
+        .filter(text -> text.matches("[0-9]{1,6}[smhd]"))
         .map(Api::duration);
   }
 

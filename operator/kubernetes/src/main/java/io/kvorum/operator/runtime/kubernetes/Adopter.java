@@ -7,8 +7,10 @@ import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.BootstrapSpec;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumMember;
+import io.kvorum.operator.desired.InitialBootstrap;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.observe.Inventory;
 import io.kvorum.operator.observe.Inventory.State;
@@ -132,7 +134,8 @@ final class Adopter {
     if (!formed && !seen.members().isEmpty()) {
       adoptPasswords(cluster);
     }
-    if (formed && cluster.getSpec().bootstrap() != null) {
+    Optional<BootstrapSpec> initial = InitialBootstrap.of(cluster);
+    if (formed && initial.isPresent() && initial.get().equals(cluster.getSpec().bootstrap())) {
       ExistingData.unused(new Situation(seen)).stream()
           .filter(volume -> wasPassedOver(cluster, volume))
           .forEach(
@@ -145,7 +148,8 @@ final class Adopter {
 
   /** Returns the KvorumCluster as it is stored afterwards. */
   KvorumCluster record(KvorumCluster cluster) {
-    Map<String, String> wanted = AdoptionAnnotations.ofCluster(cluster);
+    Map<String, String> wanted = new HashMap<>(AdoptionAnnotations.ofCluster(cluster));
+    wanted.putAll(InitialBootstrap.missingAnnotations(cluster));
     if (cluster.isMarkedForDeletion() || hasAnnotations(cluster, wanted)) {
       return cluster;
     }
