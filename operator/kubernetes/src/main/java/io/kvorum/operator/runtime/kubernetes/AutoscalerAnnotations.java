@@ -17,13 +17,16 @@ import java.util.Set;
 /**
  * Tells the cluster autoscaler when it may evict a member. By default it evicts no pod of a custom
  * controller. A member that can never move safely gets no annotation, and a value that someone else
- * has set stays.
+ * has set stays. Karpenter evicts any pod by default, so it is told when it must not.
  */
 final class AutoscalerAnnotations {
   static final String SAFE_TO_EVICT = "cluster-autoscaler.kubernetes.io/safe-to-evict";
 
   /** The value that the operator has set. */
   private static final String OWN = Api.GROUP + "/safe-to-evict";
+
+  static final String DO_NOT_DISRUPT = "karpenter.sh/do-not-disrupt";
+  private static final String OWN_DO_NOT_DISRUPT = Api.GROUP + "/do-not-disrupt";
 
   private final Writes writes;
 
@@ -32,9 +35,7 @@ final class AutoscalerAnnotations {
   }
 
   void apply(Situation situation, List<Pod> pods, List<Refusal> refusals) {
-    if (situation.spec().podTemplate().annotations().containsKey(SAFE_TO_EVICT)) {
-      return;
-    }
+    Map<String, String> fromSpec = situation.spec().podTemplate().annotations();
     boolean safe =
         EvictionSafety.isSafe(situation)
             && refusals.stream()
@@ -46,7 +47,13 @@ final class AutoscalerAnnotations {
           EvictionSafety.isRedundant(situation)
               && !member.map(moves::reachable).orElse(Set.of()).isEmpty();
       boolean evictable = safe && member.filter(moves::hasSpareNode).isPresent();
-      Map<String, String> changes = changes(pod, applies ? Boolean.toString(evictable) : "");
+      Map<String, String> changes = new HashMap<>();
+      if (!fromSpec.containsKey(SAFE_TO_EVICT)) {
+        changes.putAll(changes(pod, applies ? Boolean.toString(evictable) : ""));
+      }
+      if (!fromSpec.containsKey(DO_NOT_DISRUPT)) {
+        changes.putAll(karpenterChanges(pod, safe));
+      }
       if (!changes.isEmpty()) {
         RefusedException.tolerate(() -> writes.annotate(pod, changes));
       }
@@ -55,13 +62,21 @@ final class AutoscalerAnnotations {
 
   /** Returns the merge patch for the wanted value, which is empty for no annotation. */
   static Map<String, String> changes(Pod pod, String wanted) {
-    String present = Surroundings.annotation(pod, SAFE_TO_EVICT);
+    return changes(pod, SAFE_TO_EVICT, OWN, wanted);
+  }
+
+  private static Map<String, String> changes(Pod pod, String key, String own, String wanted) {
+    String present = Surroundings.annotation(pod, key);
     Map<String, String> changes = new HashMap<>();
     if (!present.equals(wanted)
-        && (present.isEmpty() || present.equals(Surroundings.annotation(pod, OWN)))) {
-      changes.put(SAFE_TO_EVICT, wanted.isEmpty() ? null : wanted);
-      changes.put(OWN, changes.get(SAFE_TO_EVICT));
+        && (present.isEmpty() || present.equals(Surroundings.annotation(pod, own)))) {
+      changes.put(key, wanted.isEmpty() ? null : wanted);
+      changes.put(own, changes.get(key));
     }
     return changes;
+  }
+
+  static Map<String, String> karpenterChanges(Pod pod, boolean safe) {
+    return changes(pod, DO_NOT_DISRUPT, OWN_DO_NOT_DISRUPT, safe ? "" : "true");
   }
 }

@@ -3,6 +3,7 @@ package io.kvorum.operator.runtime.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.PersistentVolume;
+import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodBuilder;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import java.util.Map;
@@ -43,5 +44,21 @@ class AutoscalerAnnotationsTest {
     assertThat(canMove(tiedTo("topology.kubernetes.io/zone"))).isTrue();
     assertThat(canMove(tiedTo("kubernetes.io/hostname"))).isFalse();
     assertThat(canMove("hostPath: {path: /data}")).isFalse();
+  }
+
+  @Test
+  void karpenterIsHeldBackOnlyWhileAnEvictionIsUnsafe() {
+    String key = AutoscalerAnnotations.DO_NOT_DISRUPT;
+    Pod member = new PodBuilder().withNewMetadata().endMetadata().build();
+    assertThat(AutoscalerAnnotations.karpenterChanges(member, true)).isEmpty();
+    member.getMetadata().setAnnotations(AutoscalerAnnotations.karpenterChanges(member, false));
+    assertThat(member.getMetadata().getAnnotations()).containsEntry(key, "true");
+    assertThat(AutoscalerAnnotations.karpenterChanges(member, false)).isEmpty();
+    assertThat(AutoscalerAnnotations.karpenterChanges(member, true)).containsEntry(key, null);
+
+    member.getMetadata().setAnnotations(Map.of(key, "true"));
+    assertThat(AutoscalerAnnotations.karpenterChanges(member, true))
+        .as("set by a person")
+        .isEmpty();
   }
 }
