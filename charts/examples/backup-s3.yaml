@@ -48,6 +48,7 @@ spec:
   clusterRef: orders
   schedule: "0 3 * * *"
   timeZone: Europe/Berlin
+  immediate: true
   retention:
     keepFor: 30d
   verify:

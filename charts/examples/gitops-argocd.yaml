@@ -1,5 +1,5 @@
 # Argo CD deploys the operator and its clusters: one Application for the chart, and one for a directory of KvorumClusters.
-# gitops-argocd-health.patch adds a health check for KvorumClusters to Argo CD.
+# gitops-argocd-health.patch adds health checks for Kvorum's resources to Argo CD.
 apiVersion: argoproj.io/v1alpha1
 kind: Application
 metadata:

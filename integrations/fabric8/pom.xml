@@ -122,6 +122,8 @@
             <io.kvorum.v1alpha1.kvorumbackupstatus.Conditions>io.fabric8.kubernetes.api.model.Condition</io.kvorum.v1alpha1.kvorumbackupstatus.Conditions>
             <io.kvorum.v1alpha1.kvorumclusterstatus.Conditions>io.fabric8.kubernetes.api.model.Condition</io.kvorum.v1alpha1.kvorumclusterstatus.Conditions>
             <io.kvorum.v1alpha1.kvorummemberstatus.Conditions>io.fabric8.kubernetes.api.model.Condition</io.kvorum.v1alpha1.kvorummemberstatus.Conditions>
+            <io.kvorum.v1alpha1.kvorumbackupschedulestatus.Conditions>io.fabric8.kubernetes.api.model.Condition</io.kvorum.v1alpha1.kvorumbackupschedulestatus.Conditions>
+            <io.kvorum.v1alpha1.kvorumoperationstatus.Conditions>io.fabric8.kubernetes.api.model.Condition</io.kvorum.v1alpha1.kvorumoperationstatus.Conditions>
             <io.kvorum.v1alpha1.kvorumuserstatus.Conditions>io.fabric8.kubernetes.api.model.Condition</io.kvorum.v1alpha1.kvorumuserstatus.Conditions>
             <!-- One class for all destinations, so that a program can restore from where a backup is. -->
             <io.kvorum.v1alpha1.kvorumbackupstatus.Destination>io.kvorum.v1alpha1.kvorumbackupspec.Destination</io.kvorum.v1alpha1.kvorumbackupstatus.Destination>

@@ -220,6 +220,9 @@ spec:
             - message: "encryptionKeySecretRef requires a destination"
               rule: "!has(self.encryptionKeySecretRef) || has(self.destination)"
           status:
+            default:
+              observedGeneration: -1
+              phase: "Pending"
             description: "The observed state. Only the operator writes it."
             properties:
               artefact:
@@ -287,7 +290,7 @@ spec:
                 maxLength: 64
                 type: "string"
               conditions:
-                description: "The conditions Completed, Verified, RepositoryChecked, OwnsData, DeletesData and ServiceAccount."
+                description: "The conditions Ready, Stalled, Completed, Verified, RepositoryChecked, OwnsData, DeletesData and ServiceAccount."
                 items:
                   properties:
                     lastTransitionTime:
@@ -321,7 +324,7 @@ spec:
                   - "status"
                   - "type"
                   type: "object"
-                maxItems: 8
+                maxItems: 16
                 type: "array"
                 x-kubernetes-list-map-keys:
                 - "type"

@@ -64,6 +64,9 @@ spec:
                 maxLength: 40
                 minLength: 1
                 type: "string"
+              immediate:
+                description: "Takes the first backup as soon as the cluster is ready. The schedule is then ready only after a backup has succeeded. Default: false."
+                type: "boolean"
               retention:
                 description: "Which backups are kept."
                 properties:
@@ -281,12 +284,54 @@ spec:
             - message: "clusterRef cannot be changed"
               rule: "self.clusterRef == oldSelf.clusterRef"
           status:
+            default:
+              observedGeneration: -1
             description: "The observed state. Only the operator writes it."
             properties:
               active:
                 description: "Name of the running KvorumBackup, if any."
                 maxLength: 253
                 type: "string"
+              conditions:
+                description: "The conditions Ready and Stalled. They are absent if only a Fabric8 client has written the resource, unless the cluster has spec.extendedStatus."
+                items:
+                  properties:
+                    lastTransitionTime:
+                      description: "When the status last changed."
+                      maxLength: 64
+                      type: "string"
+                    message:
+                      description: "A human-readable explanation of the status, and what to do about it."
+                      maxLength: 2048
+                      type: "string"
+                    observedGeneration:
+                      description: "The generation of the resource that the condition describes."
+                      type: "integer"
+                    reason:
+                      description: "A machine-readable reason for the status."
+                      maxLength: 128
+                      type: "string"
+                    status:
+                      description: "True, False or Unknown."
+                      enum:
+                      - "False"
+                      - "True"
+                      - "Unknown"
+                      type: "string"
+                    type:
+                      description: "The type of the condition, for example Ready."
+                      maxLength: 64
+                      type: "string"
+                  required:
+                  - "reason"
+                  - "status"
+                  - "type"
+                  type: "object"
+                maxItems: 8
+                type: "array"
+                x-kubernetes-list-map-keys:
+                - "type"
+                x-kubernetes-list-type: "map"
               lastScheduleTime:
                 description: "The last scheduled time for which a backup was started or recorded as missed."
                 maxLength: 64

@@ -710,7 +710,7 @@ spec:
                 pattern: "^([0-9]{1,6}(ms|s|m|h))+$"
                 type: "string"
               extendedStatus:
-                description: "Adds status.featureLevel and status.operator, and status.progress and status.serviceAccountName of the cluster's backups. The plugin of 0.5.0 cannot read these, and the deprecated kvorum-operator-api cannot read the first two. Default: false."
+                description: "Adds status.featureLevel and status.operator, and status.progress and status.serviceAccountName of the cluster's backups. The plugin of 0.5.0 cannot read these, and the deprecated kvorum-operator-api cannot read the first two. If it is set, it also decides whether operations and schedules get status.conditions. Default: only those conditions are added."
                 type: "boolean"
               healing:
                 description: "The automatic repair of unhealthy members."
@@ -2508,6 +2508,10 @@ spec:
             - message: "the internalTrafficPolicy Local would cut off the clients on nodes without a member; set it on services.external"
               rule: "!((has(self.services) && has(self.services.client)) && has(self.services.client.internalTrafficPolicy)) || (((has(oldSelf.services) && has(oldSelf.services.client)) && has(oldSelf.services.client.internalTrafficPolicy)) && self.services.client.internalTrafficPolicy == oldSelf.services.client.internalTrafficPolicy) || self.services.client.internalTrafficPolicy != 'Local'"
           status:
+            default:
+              conditions: []
+              observedGeneration: -1
+              phase: "Pending"
             description: "The observed state. Only the operator writes it."
             properties:
               backup:

@@ -208,8 +208,51 @@ spec:
             - message: "an operation must have exactly one task, such as restart or compact"
               rule: "[has(self.transferLeader), has(self.restart), has(self.replaceMember), has(self.defragment), has(self.compact), has(self.rotateCertificates), has(self.recoverQuorum), has(self.restoreInPlace), has(self.verifyBackup), has(self.promote), has(self.follow)].filter(x, x).size() == 1"
           status:
+            default:
+              observedGeneration: -1
+              phase: "Pending"
             description: "The observed state. Only the operator writes it."
             properties:
+              conditions:
+                description: "The conditions Ready, after a success, and Stalled, after a failure or rejection. They are absent if only a Fabric8 client has written the resource, unless the cluster has spec.extendedStatus."
+                items:
+                  properties:
+                    lastTransitionTime:
+                      description: "When the status last changed."
+                      maxLength: 64
+                      type: "string"
+                    message:
+                      description: "A human-readable explanation of the status, and what to do about it."
+                      maxLength: 2048
+                      type: "string"
+                    observedGeneration:
+                      description: "The generation of the resource that the condition describes."
+                      type: "integer"
+                    reason:
+                      description: "A machine-readable reason for the status."
+                      maxLength: 128
+                      type: "string"
+                    status:
+                      description: "True, False or Unknown."
+                      enum:
+                      - "False"
+                      - "True"
+                      - "Unknown"
+                      type: "string"
+                    type:
+                      description: "The type of the condition, for example Ready."
+                      maxLength: 64
+                      type: "string"
+                  required:
+                  - "reason"
+                  - "status"
+                  - "type"
+                  type: "object"
+                maxItems: 8
+                type: "array"
+                x-kubernetes-list-map-keys:
+                - "type"
+                x-kubernetes-list-type: "map"
               finishedAt:
                 description: "When the operation finished."
                 maxLength: 64

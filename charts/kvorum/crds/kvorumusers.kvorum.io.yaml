@@ -198,6 +198,9 @@ spec:
             - message: "a quota must be within a prefix that the user may write"
               rule: "!has(self.quotas) || self.quotas.all(q, self.permissions.exists(p, p.access != 'Read' && q.prefix.startsWith(p.prefix)))"
           status:
+            default:
+              conditions: []
+              observedGeneration: -1
             description: "The observed state. Only the operator writes it."
             properties:
               conditions:

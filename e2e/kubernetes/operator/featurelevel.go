@@ -120,8 +120,11 @@ func featureLevel(w *world) error {
 		change(fmt.Sprintf(`{"version": "%s", "config": {"feature-level": "%d"}}`, newVersion, next), featureLevels{supported: next, active: next}),
 		func() error { return d.conditionSays("RollbackPossible", "False", "needs version "+newVersion) },
 		func() (err error) { before, err = d.uids(); return err },
-		change(back, featureLevels{supported: next, active: next}),
+		func() error { return d.patch(back) },
+		func() error { return d.conditionSays("Stalled", "True", fmt.Sprintf("feature level %d,", next)) },
 		func() error { return d.conditionSays("SpecAccepted", "False", fmt.Sprintf("feature level %d,", next)) },
+		func() error { return d.conditionSays("Ready", "False", "the members serve, but the spec is rejected") },
+		func() error { return d.hasLevels(featureLevels{supported: next, active: next}) },
 		func() error { return d.unchanged(before) },
 		func() error { return w.tool("kubectl", "delete", "namespace", d.namespace, "--wait=false") })
 }

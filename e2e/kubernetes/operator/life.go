@@ -301,7 +301,7 @@ func namespaces(w *world) error {
 	if err != nil {
 		return err
 	}
-	if other.at("status") != nil || other.at("metadata", "finalizers") != nil || len(pods) > 0 {
+	if other.number("status", "observedGeneration") != -1 || other.at("metadata", "finalizers") != nil || len(pods) > 0 {
 		return fmt.Errorf("the cluster elsewhere was touched: status %v, %d objects", other.at("status"), len(pods))
 	}
 	account := "system:serviceaccount:" + operatorNamespace + ":kvorum-operator"

@@ -74,17 +74,16 @@ func readme(w *world) error {
 			_, err := d.client("put", "--endpoints", "https://demo-client:2379", "put", "shop/web/greeting", "hello")
 			return err
 		},
-		// The night is too far away.
-		func() error {
-			return w.tool("kubectl", "patch", "kvbs/nightly", "--type=merge", "-p", `{"spec": {"schedule": "* * * * *"}}`)
-		},
 		func() error { return d.transfersTo("demo-1", said.transfer) },
 		d.servesThePlugin,
 		func() error { return w.applyAsUser(webDeployment(said.podTemplate)) },
 		func() error { return w.tool("kubectl", "rollout", "status", "deployment/web", "--timeout=4m") },
 		w.servedBySidecars,
 		func() error {
-			return w.tool("kubectl", "wait", "kvbs/nightly", "--for=jsonpath={.status.lastSuccessfulBackup}", "--timeout=3m")
+			return w.tool("kubectl", "wait", "kvbs/nightly", "--for=condition=Ready", "--timeout=3m")
+		},
+		func() error {
+			return w.tool("kubectl", "wait", "kvbs/nightly", "--for=jsonpath={.status.lastSuccessfulBackup}", "--timeout=10s")
 		},
 		func() error { return w.tool("kubectl", "delete", "kvbs/nightly", "kvo/transfer", "--timeout=2m") },
 		func() error { return w.tool("kubectl", "delete", "kvb", "--all", "--timeout=2m") },
@@ -98,7 +97,7 @@ func (d deployed) transfersTo(member, operation string) error {
 	if err := d.applyAsUser(operation); err != nil {
 		return err
 	}
-	if err := d.tool("kubectl", "wait", "kvo/transfer", "--for=jsonpath={.status.phase}=Succeeded", "--timeout=2m"); err != nil {
+	if err := d.tool("kubectl", "wait", "kvo/transfer", "--for=condition=Ready", "--timeout=2m"); err != nil {
 		return err
 	}
 	if leader, err := d.agreedLeader(); err != nil || leader != member {

@@ -178,8 +178,8 @@ KvorumBackupSchedule:
   base: {clusterRef: c, schedule: "0 3 * * *", retention: {keepLast: 2}}
   cluster: [{clusterRef: c}, {clusterRef: other}]
   timing:
-  - {schedule: "0 3 * * *", timeZone: Europe/Berlin, suspend: false, startingDeadlineSeconds: 90000, verify: {every: 1}, retention: {keepLast: 2, keepFor: 48h}}
-  - {schedule: "0 * * * *", timeZone: Asia/Tokyo, suspend: true, startingDeadlineSeconds: 99000, verify: {every: 2}, retention: {keepLast: 1, keepFor: 0s}}
+  - {schedule: "0 3 * * *", timeZone: Europe/Berlin, suspend: false, immediate: true, startingDeadlineSeconds: 90000, verify: {every: 1}, retention: {keepLast: 2, keepFor: 48h}}
+  - {schedule: "0 * * * *", timeZone: Asia/Tokyo, suspend: true, immediate: false, startingDeadlineSeconds: 99000, verify: {every: 2}, retention: {keepLast: 1, keepFor: 0s}}
   template:
   - template: {type: Delta, destination: DESTINATION, encryptionKeySecretRef: a, deletionPolicy: Retain}
   - template: {type: Full, destination: DESTINATION, encryptionKeySecretRef: b, deletionPolicy: Delete}

@@ -77,7 +77,11 @@ public final class OperationAdmission implements Reconciler<KvorumOperation> {
                 .withName(name)
                 .get());
     if (operation.known().phase().isFinal()) {
-      return expire(cluster, operation);
+      // An earlier release has written no conditions.
+      boolean complete =
+          records.withConditions(cluster, operation, operation.known()).equals(operation.known());
+      return expire(
+          cluster, complete ? operation : records.write(cluster, operation, operation.known()));
     }
     Optional<Verdict> verdict =
         operation.known().phase() == Phase.PENDING ? verdict(cluster, operation) : Optional.empty();

@@ -10,7 +10,6 @@ import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.kvorum.operator.backup.SchedulePlan;
 import io.kvorum.operator.backup.SchedulePlanner;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
-import io.kvorum.operator.crd.KvorumBackupScheduleStatusBuilder;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.observe.Unsupported;
@@ -46,7 +45,7 @@ public final class ScheduleReconciler implements Reconciler<KvorumBackupSchedule
     try {
       Optional<String> unsupported = Unsupported.in(schedule);
       if (unsupported.isPresent()) {
-        runtime.write(schedule, KvorumBackupScheduleStatusBuilder.builder(schedule.known()).nextScheduleTime("").message(unsupported.get()).build());
+        runtime.write(schedule, runtime.unsupported(schedule, unsupported.get()));
         runtime.publishOnce(new PlannedEvent(EventReason.UNKNOWN_FIELDS, "", unsupported.get()), schedule);
         return Duration.ofMinutes(5);
       }

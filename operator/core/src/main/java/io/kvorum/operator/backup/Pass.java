@@ -15,6 +15,8 @@ import io.kvorum.operator.desired.BackupStorage;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
+import io.kvorum.operator.event.Readiness;
+import io.kvorum.operator.event.Readiness.State;
 import io.kvorum.operator.event.TransitionTime;
 import java.time.Duration;
 import java.time.Instant;
@@ -61,7 +63,23 @@ final class Pass {
     } else if (!status.build().jobServiceAccount().isEmpty()) {
       status.serviceAccountName(status.build().jobServiceAccount());
     }
+    status.conditions(readiness(status.build()).addTo(status.conditions(), status.observedGeneration(), at));
     return new BackupPlan(status.message(cut(status.message())).build(), action, events, requeue);
+  }
+
+  /** A backup is ready when it is stored, and verified if its spec asks for that. */
+  private Readiness readiness(KvorumBackupStatus now) {
+    String phase = Api.word(now.phase());
+    Optional<Condition> doubt = now.condition(KvorumBackupStatus.CONFIRMED).filter(one -> one.status() != Condition.Status.TRUE);
+    boolean unverified = seen.backup().getSpec().verify() && (now.verification() == null || !now.verification().hashMatched());
+    if (now.phase() == Phase.FAILED || (now.phase() == Phase.COMPLETED && unverified && now.verification() != null)) {
+      return new Readiness(State.FAILED, now.reason().isEmpty() ? phase : now.reason(), now.message());
+    }
+    if (doubt.isPresent()) {
+      return new Readiness(Provenance.isRefuted(now) ? State.FAILED : State.PROGRESSING, doubt.get().reason(), doubt.get().message());
+    }
+    return now.usable() && !(unverified && now.phase() == Phase.VERIFYING)
+        ? new Readiness(State.READY, phase, "") : new Readiness(State.PROGRESSING, phase, now.phase() == Phase.PENDING ? now.message() : "");
   }
 
   /** The next step begins: no Job, no attempt. */

@@ -1,6 +1,8 @@
 package io.kvorum.operator.backup;
 
 import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.BackupSpec.Destination;
+import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupScheduleSpec;
 import io.kvorum.operator.crd.KvorumBackupScheduleStatus;
@@ -10,11 +12,14 @@ import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.ServerOptions;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
+import io.kvorum.operator.event.Readiness;
+import io.kvorum.operator.event.Readiness.State;
 import io.kvorum.operator.schedule.Cron;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -27,6 +32,7 @@ import java.util.Optional;
  *
  * <ol>
  *   <li>The last moment that the expression names is due until a run has served it. Earlier ones that nobody served are counted as missed: they become one run.
+ *   <li>With {@code immediate}, the minute of the creation is the first moment. It is due when the cluster is ready.
  *   <li>A moment further back than {@code startingDeadlineSeconds} is missed as well; one that passes while the schedule is suspended is not counted at all.
  *   <li>A due run waits while another backup of the cluster has its turn ({@link Turns}), and while the cluster is hibernated. Each Nth run is verified, the first included.
  *   <li>When nothing is due, one backup that retention does not keep is deleted.
@@ -39,6 +45,7 @@ public final class SchedulePlanner {
   private static final DateTimeFormatter MOMENT = DateTimeFormatter.ofPattern("yyMMddHHmm", Locale.ROOT).withZone(ZoneOffset.UTC);
   private static final int ENDING = 5;
   private static final Duration PROMPT = Duration.ofSeconds(1);
+  private static final Duration STARTING = Duration.ofSeconds(5);
   private static final Duration WATCHING = Duration.ofSeconds(30);
   private static final Duration LONGEST = Duration.ofMinutes(10);
 
@@ -67,10 +74,35 @@ public final class SchedulePlanner {
       this.count = status.runs();
     }
 
-    private KvorumBackupScheduleStatus status(Optional<Instant> next, String message) {
+    private KvorumBackupScheduleStatus status(Optional<Instant> next, String message, Readiness readiness) {
+      Long generation = seen.schedule().getMetadata().getGeneration();
       return new KvorumBackupScheduleStatus(
-          seen.schedule().getMetadata().getGeneration(), served, next.map(Api::time).orElse(""), newest(false), newest(true),
-          created.isEmpty() ? active() : created, missed, count, message);
+          generation, served, next.map(Api::time).orElse(""), newest(false), newest(true),
+          created.isEmpty() ? active() : created, missed, count, message, readiness.addTo(seen.schedule().known().conditions(), generation, seen.at()));
+    }
+
+    /** A failed run counts until any later backup of the cluster has reached the same destination. */
+    private Readiness readiness(String message) {
+      if (spec.suspend() || hibernated()) {
+        return new Readiness(State.READY, "Suspended", message);
+      }
+      if (seen.cluster().isEmpty()) {
+        return new Readiness(State.PROGRESSING, "ClusterNotFound", message);
+      }
+      Destination destination = new ScheduledRuns(seen.schedule(), seen.cluster()).destination();
+      if (destination == null) {
+        return new Readiness(State.PROGRESSING, "NoDestination", "set template.destination, or spec.backup.destination of the cluster");
+      }
+      Optional<KvorumBackup> last = seen.backups().stream()
+          .filter(backup -> backup.getSpec().clusterRef().equals(spec.clusterRef()) && backup.known().phase().isFinal() && Provenance.counts(backup, seen.at()))
+          .filter(backup -> Retention.schedule(backup).equals(name) || (backup.known().usable() && destination.equals(backup.known().destination())))
+          .max(Chains.BY_AGE);
+      if (last.isPresent() && last.get().known().phase() == Phase.FAILED) {
+        return new Readiness(State.FAILED, "BackupFailed", "KvorumBackup " + last.get().getMetadata().getName() + " has failed: " + last.get().known().message()
+            + "; correct the cause, and take a backup or wait for the next one");
+      }
+      return last.isEmpty() && Boolean.TRUE.equals(spec.immediate())
+          ? new Readiness(State.PROGRESSING, "WaitingForFirstBackup", "the first backup starts when the cluster is ready") : new Readiness(State.READY, "Scheduled", "");
     }
 
     /** Returns the name of a run. If somebody else has taken the usual one, the name gets an ending that they could not predict. */
@@ -134,10 +166,14 @@ public final class SchedulePlanner {
       KvorumBackupScheduleStatus known = seen.schedule().known();
       boolean told = !known.message().isEmpty() && Objects.equals(known.observedGeneration(), seen.schedule().getMetadata().getGeneration());
       List<PlannedEvent> events = told ? List.of() : List.of(new PlannedEvent(EventReason.SPEC_REJECTED, "", "no backups are taken: " + wrong.getMessage()));
-      return new SchedulePlan(pass.status(Optional.empty(), wrong.getMessage()), Optional.empty(), events, LONGEST);
+      return new SchedulePlan(
+          pass.status(Optional.empty(), wrong.getMessage(), new Readiness(State.FAILED, "InvalidSchedule", wrong.getMessage())), Optional.empty(), events, LONGEST);
     }
     String message = pass.spec.suspend() ? "suspended" : seen.cluster().isEmpty() ? "there is no KvorumCluster " + pass.spec.clusterRef()
         : pass.hibernated() ? "no backups are taken while the cluster is hibernated" : "";
+    if (seen.cluster().isEmpty()) {
+      pass.requeue = WATCHING;
+    }
     Optional<BackupAction> action = run(pass, cron);
     Optional<Instant> next = cron.next(seen.at());
     next.map(moment -> Duration.between(seen.at(), moment)).filter(left -> left.compareTo(pass.requeue) < 0).ifPresent(left -> pass.requeue = left);
@@ -147,7 +183,7 @@ public final class SchedulePlanner {
       action.ifPresent(delete -> pass.requeue = PROMPT);
     }
     Duration requeue = pass.requeue.compareTo(PROMPT) < 0 ? PROMPT : pass.requeue;
-    return new SchedulePlan(pass.status(pass.spec.suspend() ? Optional.empty() : next, message), action, pass.events, requeue);
+    return new SchedulePlan(pass.status(pass.spec.suspend() ? Optional.empty() : next, message, pass.readiness(message)), action, pass.events, requeue);
   }
 
   /** The run that is due. */
@@ -155,6 +191,12 @@ public final class SchedulePlanner {
     Instant at = pass.seen.at();
     Instant since = Api.time(pass.served).orElseGet(() -> Instant.parse(pass.seen.schedule().getMetadata().getCreationTimestamp()));
     Optional<Instant> due = cron.last(at).filter(moment -> moment.isAfter(since));
+    boolean immediate = due.isEmpty() && pass.served.isEmpty() && Boolean.TRUE.equals(pass.spec.immediate()) && !pass.spec.suspend();
+    if (immediate) {
+      pass.requeue = STARTING;
+      boolean ready = pass.seen.cluster().flatMap(cluster -> cluster.known().condition(Readiness.READY)).filter(one -> one.status() == Condition.Status.TRUE).isPresent();
+      due = Optional.of(since.truncatedTo(ChronoUnit.MINUTES)).filter(_ -> ready);
+    }
     if (due.isEmpty()) {
       return Optional.empty();
     }
@@ -168,7 +210,7 @@ public final class SchedulePlanner {
     }
     String name = pass.nameOf(due.get());
     boolean made = pass.made(name);
-    boolean late = pass.spec.startingDeadlineSeconds() != null
+    boolean late = !immediate && pass.spec.startingDeadlineSeconds() != null
         && Duration.between(due.get(), at).compareTo(Duration.ofSeconds(pass.spec.startingDeadlineSeconds())) > 0;
     if (!made && late) {
       pass.skip(cron, since, due.get());

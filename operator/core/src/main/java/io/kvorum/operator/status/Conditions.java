@@ -6,6 +6,7 @@ import io.kvorum.operator.crd.Condition.Status;
 import io.kvorum.operator.crd.KvorumMemberStatus;
 import io.kvorum.operator.crd.KvorumMemberStatusBuilder;
 import io.kvorum.operator.event.Explanation;
+import io.kvorum.operator.event.Readiness;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.event.TransitionTime;
 import io.kvorum.operator.observe.CredentialsReport;
@@ -48,6 +49,7 @@ import java.util.stream.Collectors;
 /** The conditions of one pass. A transition time changes when the status does and not before. */
 final class Conditions {
   private static final Duration EXPIRES_SOON = Duration.ofDays(7);
+  private static final Duration STALLED_AFTER = Duration.ofSeconds(30);
 
   /** What a status takes of what may be long. */
   private static final int MESSAGE = 2_000;
@@ -83,6 +85,7 @@ final class Conditions {
     Rebalancing.condition(situation, plan.currentAction()).ifPresent(all.found::add);
     all.workloads();
     all.attention();
+    all.stalled();
     return List.copyOf(all.found);
   }
 
@@ -101,6 +104,9 @@ final class Conditions {
     MemberDiagnosis.reachable(situation, member).ifPresent(reachable -> conditions.add(carried(
         status.conditions(), MemberDiagnosis.REACHABLE, reachable, reachable == Status.TRUE ? "Answers" : "NoAnswer", reachable == Status.TRUE ? "" : cause,
         situation)));
+    if (!healthy && status.phase() == KvorumMemberStatus.Phase.FAILED) {
+      conditions.add(Readiness.stalled(conditions.getFirst(), status.conditions(), situation.at()));
+    }
     MemberProgress.condition(situation, member).ifPresent(conditions::add);
     VolumeHealth.fault(member).filter(_ -> member.voter(situation.listed()))
         .ifPresent(text -> conditions.add(carried(status.conditions(), VolumeHealth.INTACT, Status.FALSE, VolumeHealth.reason(member), text, situation)));
@@ -167,7 +173,23 @@ final class Conditions {
     } else if (Authentication.pending(situation)) {
       return because("Updating", "authentication is about to be switched " + (situation.spec().wantsAuth() ? "on" : "off"), change);
     }
-    return Optional.empty();
+    return SpecCheck.check(situation).flatMap(rejected -> because("SpecRejected", "the members serve, but the spec is rejected: " + rejected.message(), NextSteps.CORRECT_SPEC));
+  }
+
+  /** Deployment tools give up when they see Stalled, so it leaves time for a Secret, a PVC or a backup that is applied a little later. */
+  private void stalled() {
+    Condition ready = present(Readiness.READY);
+    Condition attention = present("OperatorAttention");
+    boolean rejected = SpecCheck.check(situation).filter(refusal -> refusal.reason() != SpecCheck.Reason.MISSING_SECRET).isPresent();
+    boolean failedTrial = situation.observation().trial().filter(trial -> !trial.failure().isEmpty()).isPresent();
+    boolean stuck = attention.status() == Status.TRUE && situation.since(attention.lastTransitionTime()).compareTo(STALLED_AFTER) >= 0;
+    if (ready.status() != Status.TRUE && (rejected || failedTrial || stuck)) {
+      found.add(Readiness.stalled(rejected ? present("SpecAccepted") : stuck ? attention : ready, situation.status().conditions(), situation.at()));
+    }
+  }
+
+  private Condition present(String type) {
+    return found.stream().filter(condition -> condition.type().equals(type)).findFirst().orElseThrow();
   }
 
   /** Explains a change, which does not go on while the spec is rejected. */

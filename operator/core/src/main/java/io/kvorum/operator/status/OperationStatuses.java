@@ -1,18 +1,22 @@
 package io.kvorum.operator.status;
 
 import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationSpec;
 import io.kvorum.operator.crd.KvorumOperationStatus;
 import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.crd.KvorumOperationStatusBuilder;
+import io.kvorum.operator.event.Readiness;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.plan.Operation;
 import io.kvorum.operator.plan.Plan;
 import io.kvorum.operator.plan.Plan.Reason;
+import java.time.Instant;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -58,6 +62,18 @@ public final class OperationStatuses {
       }
     }
     return statuses;
+  }
+
+  /** Returns the conditions that follow from the phase. */
+  public static List<Condition> conditions(KvorumOperationStatus status, Instant now) {
+    Readiness.State state =
+        switch (status.phase()) {
+          case PENDING, RUNNING -> Readiness.State.PROGRESSING;
+          case SUCCEEDED -> Readiness.State.READY;
+          case FAILED, REJECTED -> Readiness.State.FAILED;
+        };
+    return new Readiness(state, Api.word(status.phase()), status.message())
+        .addTo(status.conditions(), status.observedGeneration(), now);
   }
 
   /** Three types of operation also wait between their steps. The others set their own message. */

@@ -8,12 +8,14 @@ import io.kvorum.operator.crd.KvorumUserStatus;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.Explanation;
 import io.kvorum.operator.event.PlannedEvent;
+import io.kvorum.operator.event.Readiness;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.event.TransitionTime;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** Makes the status of a KvorumUser, and the Warning Events that follow from a change of it. */
 public final class UserStatus {
@@ -21,6 +23,16 @@ public final class UserStatus {
   static final String ROTATED = "Rotated";
   private static final int MESSAGE_BYTES = 1024;
   private static final int REQUEST_BYTES = 253;
+
+  private static final Set<Reason> NEEDS_CHANGE =
+      Set.of(
+          Reason.UNKNOWN_FIELDS,
+          Reason.PREFIX_NOT_ALLOWED,
+          Reason.USERNAME_TAKEN,
+          Reason.USER_INHERITED,
+          Reason.SECRET_TAKEN,
+          Reason.INVALID_SECRET_TEMPLATE,
+          Reason.QUOTA_TAKEN);
 
   private UserStatus() {}
 
@@ -84,7 +96,7 @@ public final class UserStatus {
   /** The stored status with another condition Ready. */
   public static KvorumUserStatus withReady(KvorumUser user, Finding ready, Instant now) {
     KvorumUserStatus before = user.known();
-    List<Condition> conditions = new ArrayList<>(List.of(ready(user, ready, now)));
+    List<Condition> conditions = readiness(user, ready, now);
     before.condition(ROTATED).ifPresent(conditions::add);
     return new KvorumUserStatus(
         user.getMetadata().getGeneration(),
@@ -101,6 +113,8 @@ public final class UserStatus {
   static KvorumUserStatus of(UserObservation seen, Credentials credentials, Finding ready) {
     KvorumUser user = seen.user();
     Rotation rotation = new Rotation(seen);
+    List<Condition> conditions = readiness(user, ready, seen.now());
+    conditions.add(condition(user, ROTATED, rotation.finding(credentials), seen.now()));
     return new KvorumUserStatus(
         user.getMetadata().getGeneration(),
         user.secretName(),
@@ -109,9 +123,17 @@ public final class UserStatus {
         rotation.next(credentials).map(Api::time).orElse(""),
         Text.bytes(credentials.request(), REQUEST_BYTES),
         credentials.previous().stream().map(one -> one.login().username()).toList(),
-        List.of(
-            ready(user, ready, seen.now()),
-            condition(user, ROTATED, rotation.finding(credentials), seen.now())));
+        conditions);
+  }
+
+  /** Returns Ready, and Stalled if only a person's change can help. */
+  private static List<Condition> readiness(KvorumUser user, Finding finding, Instant now) {
+    Condition ready = ready(user, finding, now);
+    List<Condition> conditions = new ArrayList<>(List.of(ready));
+    if (NEEDS_CHANGE.contains(finding.reason())) {
+      conditions.add(Readiness.stalled(ready, user.known().conditions(), now));
+    }
+    return conditions;
   }
 
   /** One Warning for each condition that has a new reason which asks for somebody's action. */
@@ -119,7 +141,9 @@ public final class UserStatus {
     List<PlannedEvent> events = new ArrayList<>();
     for (Condition condition : after.conditions()) {
       Optional<String> former = before.condition(condition.type()).map(Condition::reason);
-      if (isWarning(condition.reason()) && !former.equals(Optional.of(condition.reason()))) {
+      if (!condition.type().equals(Readiness.STALLED)
+          && isWarning(condition.reason())
+          && !former.equals(Optional.of(condition.reason()))) {
         events.add(
             new PlannedEvent(
                 condition.type().equals(READY)

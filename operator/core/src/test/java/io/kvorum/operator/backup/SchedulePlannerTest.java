@@ -117,7 +117,7 @@ class SchedulePlannerTest {
     String served = status().lastScheduleTime();
     assertThat(status().message()).isEqualTo("suspended");
     world.schedule("s", Map.of("schedule", "0 3 * * *"));
-    world.schedules.get("s").setStatus(new KvorumBackupScheduleStatus(1L, served, "", "", "", "", 0L, 0L, ""));
+    world.schedules.get("s").setStatus(new KvorumBackupScheduleStatus(1L, served, "", "", "", "", 0L, 0L, "", List.of()));
     world.passSchedule("s", false);
     assertThat(runs()).isEmpty();
     assertThat(status().missedRuns()).isZero();

@@ -6,6 +6,7 @@ import io.kvorum.operator.crd.KvorumMemberSpec;
 import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.desired.MemberConfig;
 import io.kvorum.operator.desired.PodConfig;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -33,5 +34,22 @@ class RejectedSpecTest {
     var beginning = new MemberConfig.Beginning(StartMode.EXISTING, "token", member.initialPeers());
     assertThat(PodConfig.options(scene.cluster, member, beginning).values())
         .doesNotContainKey("force-new-cluster");
+  }
+
+  @Test
+  void aRefusedVersionIsNotReadyAndFailsADeployment() {
+    Scene running = Scene.of(3);
+    assertThat(running.written().condition("Stalled")).isEmpty();
+    running.spec("version", "0.9.0");
+    assertThat(running.written().reason("Ready")).isEqualTo("SpecRejected");
+    assertThat(running.written().reason("Stalled")).isEqualTo("UnsupportedVersionPath");
+  }
+
+  @Test
+  void aMissingSecretIsAwaited() {
+    Scene running = Scene.of(3);
+    running.missingSecrets = List.of("tls");
+    assertThat(running.written().reason("Ready")).isEqualTo("SpecRejected");
+    assertThat(running.written().condition("Stalled")).isEmpty();
   }
 }

@@ -42,7 +42,7 @@ class StatusAndVersionTest {
     scene.spec("version", "0.1.1");
     assertThat(scene.written().condition("Ready").orElseThrow().reason()).isEqualTo("Updating");
     scene.spec("version", "0.9.0");
-    assertThat(scene.written().condition("Ready").orElseThrow().reason()).as("one that is refused changes nothing").isEqualTo("AllHealthy");
+    assertThat(scene.written().condition("Ready").orElseThrow().reason()).as("one that is refused is not in force").isEqualTo("SpecRejected");
   }
 
   @Test

@@ -41,6 +41,8 @@ class ReleasedSchemasTest {
         released.path("type").asText().equals("integer")
             && current.has("x-kubernetes-int-or-string");
     current.properties().stream()
+        // The default of a status says that the operator has not written one.
+        .filter(keyword -> !(path.matches("\\w+[.]status") && keyword.getKey().equals("default")))
         // A pattern does not apply to the numbers that the release accepted.
         .filter(keyword -> !(widened && keyword.getKey().equals("pattern")))
         .filter(

@@ -21,7 +21,7 @@ public record Condition(
         @Size(max = 64) String lastTransitionTime,
     @JsonPropertyDescription("The generation of the resource that the condition describes.")
         Long observedGeneration) {
-  private static final Set<String> GOOD_WHEN_FALSE = Set.of("Progressing", "Degraded", "OperatorAttention");
+  private static final Set<String> GOOD_WHEN_FALSE = Set.of("Progressing", "Degraded", "OperatorAttention", "Stalled");
 
   public Condition {
     message = Api.orEmpty(message);

@@ -47,7 +47,11 @@ public record KvorumBackupScheduleSpec(
     @JsonPropertyDescription("Which backups are kept.") @Required Retention retention,
     @JsonPropertyDescription("How often a backup is verified by restoring it. Default: never.")
         Verify verify,
-    @JsonPropertyDescription("The settings of each backup.") Template template) {
+    @JsonPropertyDescription("The settings of each backup.") Template template,
+    @JsonPropertyDescription(
+            "Takes the first backup as soon as the cluster is ready. The schedule is then ready"
+                + " only after a backup has succeeded. Default: false.")
+        Boolean immediate) {
   public KvorumBackupScheduleSpec {
     timeZone = timeZone == null || timeZone.isEmpty() ? "UTC" : timeZone;
     suspend = suspend != null && suspend;

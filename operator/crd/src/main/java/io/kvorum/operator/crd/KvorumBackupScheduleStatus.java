@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Size;
 import io.soabase.recordbuilder.core.RecordBuilder;
+import java.util.List;
 
 /** How a schedule is doing. */
 @RecordBuilder
@@ -26,9 +27,12 @@ public record KvorumBackupScheduleStatus(
     @JsonPropertyDescription("The number of backups started since the schedule was created.")
         Long runs,
     @JsonPropertyDescription("What is wrong with the schedule. Empty if nothing is.")
-        @Size(max = Api.MESSAGE) String message) {
+        @Size(max = Api.MESSAGE) String message,
+    @JsonPropertyDescription("The conditions Ready and Stalled."
+        + " They are absent if only a Fabric8 client has written the resource, unless the cluster has spec.extendedStatus.")
+        @Size(max = 8) List<Condition> conditions) {
   /** Of a schedule that nobody has looked at. */
-  public static final KvorumBackupScheduleStatus EMPTY = new KvorumBackupScheduleStatus(null, null, null, null, null, null, null, null, null);
+  public static final KvorumBackupScheduleStatus EMPTY = new KvorumBackupScheduleStatus(null, null, null, null, null, null, null, null, null, null);
 
   public KvorumBackupScheduleStatus {
     lastScheduleTime = Api.orEmpty(lastScheduleTime);
@@ -39,5 +43,6 @@ public record KvorumBackupScheduleStatus(
     missedRuns = missedRuns == null ? 0 : missedRuns;
     runs = runs == null ? 0 : runs;
     message = Api.orEmpty(message);
+    conditions = conditions == null ? List.of() : List.copyOf(conditions);
   }
 }

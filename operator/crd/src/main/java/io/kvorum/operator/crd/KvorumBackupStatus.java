@@ -61,9 +61,9 @@ public record KvorumBackupStatus(
         @Size(max = Api.NAME)
         String serviceAccountName,
     @JsonPropertyDescription(
-            "The conditions Completed, Verified, RepositoryChecked, OwnsData, DeletesData and"
-                + " ServiceAccount.")
-        @Size(max = 8)
+            "The conditions Ready, Stalled, Completed, Verified, RepositoryChecked, OwnsData,"
+                + " DeletesData and ServiceAccount.")
+        @Size(max = 16)
         List<Condition> conditions) {
   /** Condition: the artefact is published. */
   public static final String COMPLETED = "Completed";

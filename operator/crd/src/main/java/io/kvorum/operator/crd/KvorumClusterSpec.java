@@ -167,7 +167,8 @@ public record KvorumClusterSpec(
             "Adds status.featureLevel and status.operator, and status.progress and"
                 + " status.serviceAccountName of the cluster's backups. The plugin of 0.5.0 cannot"
                 + " read these, and the deprecated kvorum-operator-api cannot read the first two."
-                + " Default: false.")
+                + " If it is set, it also decides whether operations and schedules get"
+                + " status.conditions. Default: only those conditions are added.")
         Boolean extendedStatus) {
 
   /** Quota that the server uses when none is given, in bytes. */

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Size;
 import io.soabase.recordbuilder.core.RecordBuilder;
+import java.util.List;
 
 /** How far an operation has come. Succeeded, Failed and Rejected are final. */
 @RecordBuilder
@@ -24,12 +25,16 @@ public record KvorumOperationStatus(
     @JsonPropertyDescription("The result of the operation, or what it is waiting for.")
         @Size(max = Api.MESSAGE) String message,
     @JsonPropertyDescription("The result of a recovery or a restore, while the cluster scales up again.")
-        @Size(max = Api.MESSAGE) String reached) {
+        @Size(max = Api.MESSAGE) String reached,
+    @JsonPropertyDescription("The conditions Ready, after a success, and Stalled, after a failure or rejection."
+        + " They are absent if only a Fabric8 client has written the resource, unless the cluster has spec.extendedStatus.")
+        @Size(max = 8) List<Condition> conditions) {
   /** Of an operation that nobody has looked at. */
   public static final KvorumOperationStatus EMPTY = KvorumOperationStatusBuilder.builder().build();
 
   public KvorumOperationStatus {
     phase = phase == null ? Phase.PENDING : phase;
+    conditions = conditions == null ? List.of() : List.copyOf(conditions);
     type = Api.orEmpty(type);
     step = Api.orEmpty(step);
     startedAt = Api.orEmpty(startedAt);
@@ -40,7 +45,7 @@ public record KvorumOperationStatus(
 
   /** Of an operation after which no cluster grows again. */
   public KvorumOperationStatus(Long observedGeneration, Phase phase, String type, String step, String startedAt, String finishedAt, String message) {
-    this(observedGeneration, phase, type, step, startedAt, finishedAt, message, null);
+    this(observedGeneration, phase, type, step, startedAt, finishedAt, message, null, null);
   }
 
   /** Where it is in its life. */

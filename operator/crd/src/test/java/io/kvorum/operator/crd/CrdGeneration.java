@@ -5,6 +5,8 @@ import com.fasterxml.jackson.databind.EnumNamingStrategies;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.annotation.JsonSerialize;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.fabric8.crd.generator.annotation.AdditionalPrinterColumn;
 import io.fabric8.crdv2.generator.CRDGenerator;
@@ -129,6 +131,9 @@ final class CrdGeneration {
     }
     finish("", schema);
     merged(schema.getProperties().get("status"));
+    if (kind != KvorumMember.class) {
+      notObservedYet(schema.getProperties().get("status"), kind);
+    }
     return definition;
   }
 
@@ -206,6 +211,20 @@ final class CrdGeneration {
     if (schema.getAdditionalProperties() != null) {
       limitToReadable("", schema.getAdditionalProperties().getSchema());
     }
+  }
+
+  /** kstatus takes a resource without a status for ready. Only the operator creates members. */
+  private static void notObservedYet(JSONSchemaProps status, Class<?> kind) {
+    ObjectNode initial = JsonNodeFactory.instance.objectNode();
+    if (kind == KvorumCluster.class || kind == KvorumUser.class) {
+      // Programs rely on these statuses having conditions.
+      initial.putArray("conditions");
+    }
+    initial.put("observedGeneration", -1);
+    if (status.getProperties().containsKey("phase")) {
+      initial.put("phase", "Pending");
+    }
+    status.setDefault(initial);
   }
 
   /** Marks the lists that are merged by a key. */

@@ -6,6 +6,7 @@ import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.crd.StandbyStatus;
+import io.kvorum.operator.event.Readiness;
 import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.plan.MemberProgress;
 import io.kvorum.operator.plan.MemberRepairs;
@@ -57,7 +58,7 @@ final class StatusText {
     text.append('\n').append(members(status.members()));
     Set<String> printed = new HashSet<>(Set.of(""));
     for (Condition condition : status.conditions()) {
-      if (!condition.type().equals(MemberProgress.CONDITION) && (condition.trouble() || hasNotice(condition))) {
+      if (!condition.type().equals(MemberProgress.CONDITION) && !condition.type().equals(Readiness.STALLED) && (condition.trouble() || hasNotice(condition))) {
         text.append('\n').append(condition.type()).append(": ").append(word(condition.status())).append(", ").append(condition.reason());
         text.append(printed.stream().anyMatch(earlier -> earlier.contains(condition.message())) ? "" : ": " + condition.message());
         printed.add(condition.message());

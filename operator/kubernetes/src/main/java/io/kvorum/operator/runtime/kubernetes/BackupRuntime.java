@@ -20,6 +20,7 @@ import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumBackupScheduleStatus;
+import io.kvorum.operator.crd.KvorumBackupScheduleStatusBuilder;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
@@ -30,6 +31,8 @@ import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Revision;
 import io.kvorum.operator.desired.RevisionRecord;
 import io.kvorum.operator.event.PlannedEvent;
+import io.kvorum.operator.event.Readiness;
+import io.kvorum.operator.observe.Authorship;
 import io.kvorum.operator.runtime.Owners;
 import io.kvorum.operator.runtime.RefusedException;
 import java.net.HttpURLConnection;
@@ -38,6 +41,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /** What backups and schedules are made of on Kubernetes: their own objects, Jobs, and the pods that leave results. Safe for several threads. */
@@ -216,10 +220,21 @@ public final class BackupRuntime {
   }
 
   /** Writes the status when it differs from what was read; a concurrent change makes it fail and ends the pass. */
-  public void write(KvorumBackupSchedule schedule, KvorumBackupScheduleStatus status) {
+  public void write(KvorumBackupSchedule schedule, KvorumBackupScheduleStatus planned) {
+    // The cached schedule has no field managers.
+    KvorumBackupSchedule stored = Objects.requireNonNullElse(client.resource(schedule).get(), schedule);
+    boolean conditions = Authorship.wantsConditions(stored, cluster(schedule.getMetadata().getNamespace(), schedule.getSpec().clusterRef()));
+    KvorumBackupScheduleStatus status = conditions ? planned : KvorumBackupScheduleStatusBuilder.builder(planned).conditions(List.of()).build();
     if (Writes.changes(status, schedule.getStatus())) {
       client.resource(KvorumResource.withStatus(schedule, status)).updateStatus();
     }
+  }
+
+  /** Returns the status of a schedule that needs a later operator. */
+  public KvorumBackupScheduleStatus unsupported(KvorumBackupSchedule schedule, String why) {
+    Long generation = schedule.getMetadata().getGeneration();
+    return KvorumBackupScheduleStatusBuilder.builder(schedule.known()).observedGeneration(generation).nextScheduleTime("").message(why)
+        .conditions(new Readiness(Readiness.State.FAILED, "UnknownFields", why).addTo(schedule.known().conditions(), generation, clock.instant())).build();
   }
 
   public void publish(List<PlannedEvent> planned, HasMetadata about) {

@@ -7,11 +7,14 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationStatus;
 import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
+import io.kvorum.operator.crd.KvorumOperationStatusBuilder;
 import io.kvorum.operator.crd.KvorumResource;
 import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.observe.Authorship;
 import io.kvorum.operator.plan.OperationHistory;
 import io.kvorum.operator.runtime.Owners;
 import io.kvorum.operator.runtime.RefusedException;
+import io.kvorum.operator.status.OperationStatuses;
 import java.time.Clock;
 import java.util.List;
 import java.util.Map;
@@ -59,7 +62,7 @@ public final class OperationRecords {
   }
 
   /** Records the status in the history, and then writes it unless the operation has changed. */
-  public void write(
+  public KvorumOperation write(
       Optional<KvorumCluster> cluster, KvorumOperation seen, KvorumOperationStatus status) {
     KvorumOperation stored = read(seen).orElse(seen);
     boolean current =
@@ -67,7 +70,20 @@ public final class OperationRecords {
     if (current && status.phase() != Phase.PENDING) {
       cluster.ifPresent(one -> record(one, KvorumResource.withStatus(stored, status)));
     }
-    client.resource(KvorumResource.withStatus(seen, status)).updateStatus();
+    return client
+        .resource(KvorumResource.withStatus(seen, withConditions(cluster, stored, status)))
+        .updateStatus();
+  }
+
+  /** Returns the status as it is written. The operation must have its field managers. */
+  public KvorumOperationStatus withConditions(
+      Optional<KvorumCluster> cluster, KvorumOperation operation, KvorumOperationStatus status) {
+    return KvorumOperationStatusBuilder.builder(status)
+        .conditions(
+            Authorship.wantsConditions(operation, cluster)
+                ? OperationStatuses.conditions(status, clock.instant())
+                : List.of())
+        .build();
   }
 
   /** Returns whether the history has the operation now. A refusal must not hold up a recovery. */

@@ -165,7 +165,7 @@ class LaterReleaseIT extends ApiServerFixture {
     new ScheduleReconciler(null, backups).reconcile(schedule, null);
     new OperationAdmission(client, Clock.systemUTC()).reconcile(operation, null);
 
-    assertThat(client.resource(backup).get().getStatus()).isNull();
+    assertThat(client.resource(backup).get().known().observedGeneration()).isEqualTo(-1);
     assertThat(client.resource(schedule).get().known().message()).contains("spec.retention.later");
     assertThat(client.resource(operation).get().getStatus().phase())
         .isEqualTo(KvorumOperationStatus.Phase.REJECTED);

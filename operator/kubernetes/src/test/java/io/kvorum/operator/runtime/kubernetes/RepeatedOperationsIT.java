@@ -92,4 +92,35 @@ class RepeatedOperationsIT extends ApiServerFixture {
     assertThat(admit(first).known().phase()).isEqualTo(Phase.SUCCEEDED);
     assertThat(client.resource(foreign).get().getData()).isEmpty();
   }
+
+  @Test
+  void deploymentToolsSeeThatItIsUnobservedAndThenRejected() {
+    KvorumOperation early = sync("helm", "recoverQuorum: {acknowledgeDataLoss: true}");
+    assertThat(client.resource(early).get().known().observedGeneration()).isEqualTo(-1);
+    client.resource(early).delete();
+    early.getMetadata().setResourceVersion(null);
+    early.getMetadata().setUid(null);
+    early.getMetadata().setManagedFields(null);
+    early.getMetadata().getLabels().put("velero.io/restore-name", "r");
+    assertThat(
+            admit(client.resource(early).fieldManager("helm").serverSideApply())
+                .known()
+                .conditions())
+        .map(one -> one.type() + "=" + one.status())
+        .containsExactly("Ready=FALSE", "Stalled=TRUE");
+  }
+
+  @Test
+  void anOperationOfAnOlderPluginGetsNoFieldThatItCannotRead() {
+    String yaml = "metadata: {name: o, namespace: %s}\nspec: {clusterRef: kv, restart: {}}";
+    KvorumOperation created =
+        client
+            .resource(Serialization.unmarshal(yaml.formatted(namespace), KvorumOperation.class))
+            .create();
+    run();
+    assertThat(client.resource(created).get().known().phase()).isEqualTo(Phase.SUCCEEDED);
+    assertThat(
+            client.raw("/apis/kvorum.io/v1alpha1/namespaces/" + namespace + "/kvorumoperations/o"))
+        .doesNotContain("conditions");
+  }
 }

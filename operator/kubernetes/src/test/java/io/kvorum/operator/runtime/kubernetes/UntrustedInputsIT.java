@@ -105,8 +105,12 @@ class UntrustedInputsIT extends ApiServerFixture {
         client.genericKubernetesResources("kvorum.io/v1alpha1", kind).inNamespace(namespace);
     var resource =
         resources.resource(Serialization.unmarshal(yaml, GenericKubernetesResource.class));
-    assertThat(resource.create().getAdditionalProperties()).doesNotContainKey("status");
-    assertThat(resource.update().getAdditionalProperties()).doesNotContainKey("status");
+    var plain = Serialization.unmarshal(yaml, GenericKubernetesResource.class);
+    plain.getAdditionalProperties().remove("status");
+    plain.getMetadata().setName("plain");
+    Object initial = resources.resource(plain).create().getAdditionalProperties().get("status");
+    assertThat(resource.create().getAdditionalProperties().get("status")).isEqualTo(initial);
+    assertThat(resource.update().getAdditionalProperties().get("status")).isEqualTo(initial);
   }
 
   @Test
