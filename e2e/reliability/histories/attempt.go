@@ -135,8 +135,9 @@ func (t *attempt) awaitExit() error {
 
 // restartRefuses reports whether the files reveal the mistake to a member that starts. Otherwise a restart could serve foreign data or vote twice.
 func (t *attempt) restartRefuses() bool {
-	stopped := mistake{t.kind, t.target, false}
-	return stopped.reaction() == refuses && (t.kind != older || t.target != both)
+	stopped := t.mistake
+	stopped.running = false
+	return stopped.reaction() == refuses
 }
 
 func (t *attempt) requireRefusal(process *local.Member, logged int) error {
