@@ -75,7 +75,7 @@ final class SimRollback {
     // The histories diverge most often if all members but one go back.
     SimMember spared = random.nextBoolean() ? members.get(random.nextInt(members.size())) : null;
     for (SimMember member : members) {
-      if (!member.retired && (spared == null ? random.nextBoolean() : member != spared)) {
+      if (!member.retired && (spared == null ? random.nextBoolean() : !member.equals(spared))) {
         simulation.after(
             random.nextInt(SNAPSHOTS_WITHIN), () -> snapshots.put(member, Disk.of(member)));
       }
@@ -120,7 +120,7 @@ final class SimRollback {
   /** Does what a real member does when its core has thrown this. Any other exception is a bug. */
   void stopped(SimMember member, RuntimeException cause) {
     if (cause instanceof DivergedLogException diverged
-        && (simulation.checker.isForked() || cause == member.divergence)) {
+        && (simulation.checker.isForked() || cause.equals(member.divergence))) {
       events.add(member.divergence == null ? Event.DIVERGED : Event.DIVERGED_AGAIN);
       simulation.crash(member);
       member.divergence = remembers ? diverged : null;
@@ -162,6 +162,6 @@ final class SimRollback {
     long known = Math.max(member.divergence.committedIndex(), member.checkpoint.index());
     long excluded = members.stream().filter(m -> m.divergence != null).count();
     return 2 * excluded < members.size()
-        && members.stream().allMatch(m -> m == member || m.durable.firstIndex() <= known);
+        && members.stream().allMatch(m -> m.id == member.id || m.durable.firstIndex() <= known);
   }
 }

@@ -62,6 +62,8 @@ public final class LostDataGuard implements MessageGuard {
   private final CompletableFuture<Void> admitted = new CompletableFuture<>();
   private volatile boolean unannounced;
   private volatile boolean lost;
+
+  /** Threads share it without synchronization, because a stale value only repeats a log line. */
   private long quietUntilNanos = System.nanoTime();
 
   /** Reads the state from the member's directory. {@code stop} shuts this member down. */
