@@ -293,7 +293,7 @@ spec:
                 maxLength: 253
                 type: "string"
               conditions:
-                description: "The conditions Ready and Stalled. They are absent if only a Fabric8 client has written the resource, unless the cluster has spec.extendedStatus."
+                description: "The conditions Ready and Stalled. They need the cluster's spec.extendedStatus."
                 items:
                   properties:
                     lastTransitionTime:

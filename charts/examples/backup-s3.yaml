@@ -28,6 +28,7 @@ spec:
     retention: 1h
   auth:
     enabled: true
+  extendedStatus: true
   backup:
     destination:
       s3:

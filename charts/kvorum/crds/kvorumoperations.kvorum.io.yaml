@@ -214,7 +214,7 @@ spec:
             description: "The observed state. Only the operator writes it."
             properties:
               conditions:
-                description: "The conditions Ready, after a success, and Stalled, after a failure or rejection. They are absent if only a Fabric8 client has written the resource, unless the cluster has spec.extendedStatus."
+                description: "The conditions Ready, after a success, and Stalled, after a failure or rejection. They need the cluster's spec.extendedStatus."
                 items:
                   properties:
                     lastTransitionTime:

@@ -8,6 +8,7 @@ import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Artefact;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.Sizes;
 import io.kvorum.operator.crd.StatusMigration;
 import io.kvorum.operator.desired.BackupJob.Kind;
@@ -57,7 +58,7 @@ final class Pass {
   }
 
   BackupPlan finish() {
-    if (seen.cluster().filter(cluster -> Boolean.TRUE.equals(cluster.getSpec().extendedStatus())).isEmpty()) {
+    if (seen.cluster().filter(KvorumCluster::hasExtendedStatus).isEmpty()) {
       // The plugin of 0.5.0 fails on these fields. The message and the condition ServiceAccount have the same facts.
       status.progress(null).serviceAccountName(null);
     } else if (!status.build().jobServiceAccount().isEmpty()) {

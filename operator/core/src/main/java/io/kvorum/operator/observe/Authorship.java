@@ -2,9 +2,7 @@ package io.kvorum.operator.observe;
 
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.ManagedFieldsEntry;
-import io.kvorum.operator.crd.KvorumCluster;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Tells from its field managers what kind of client has written a resource. */
@@ -28,16 +26,6 @@ public final class Authorship {
                 entry ->
                     name(entry).matches("helm.*|argocd.*")
                         || (applies(entry) && !name(entry).matches("kubectl.*|fabric8.*")));
-  }
-
-  /**
-   * Whether an operation or schedule gets {@code status.conditions}. The plugin of 0.5.0 and the
-   * deprecated records fail on that field, and write their resources as Fabric8's client.
-   */
-  public static boolean wantsConditions(HasMetadata resource, Optional<KvorumCluster> cluster) {
-    return cluster
-        .map(one -> one.getSpec().extendedStatus())
-        .orElseGet(() -> managers(resource).anyMatch(entry -> !name(entry).startsWith("fabric8")));
   }
 
   private static Stream<ManagedFieldsEntry> managers(HasMetadata resource) {

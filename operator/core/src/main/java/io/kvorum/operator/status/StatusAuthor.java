@@ -52,7 +52,7 @@ public record StatusAuthor(String identity, String leaseNamespace, boolean publi
             message,
             TransitionTime.of(stored.known().condition(CONDITION), Condition.Status.TRUE, now),
             stored.getMetadata().getGeneration());
-    boolean extended = Boolean.TRUE.equals(stored.getSpec().extendedStatus());
+    boolean extended = stored.hasExtendedStatus();
     return KvorumClusterStatusBuilder.builder(status)
         .operator(extended ? new KvorumClusterStatus.Operator(identity, leaseNamespace) : null)
         .conditions(Stream.concat(status.conditions().stream(), Stream.of(managed)).toList())

@@ -29,7 +29,7 @@ public record KvorumBackupScheduleStatus(
     @JsonPropertyDescription("What is wrong with the schedule. Empty if nothing is.")
         @Size(max = Api.MESSAGE) String message,
     @JsonPropertyDescription("The conditions Ready and Stalled."
-        + " They are absent if only a Fabric8 client has written the resource, unless the cluster has spec.extendedStatus.")
+        + " They need the cluster's spec.extendedStatus.")
         @Size(max = 8) List<Condition> conditions) {
   /** Of a schedule that nobody has looked at. */
   public static final KvorumBackupScheduleStatus EMPTY = new KvorumBackupScheduleStatus(null, null, null, null, null, null, null, null, null, null);

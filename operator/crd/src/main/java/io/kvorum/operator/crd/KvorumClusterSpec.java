@@ -164,11 +164,11 @@ public record KvorumClusterSpec(
                 + " kvorum.io/inject. Default: the pods in the cluster's own namespace.")
         InjectionSpec injection,
     @JsonPropertyDescription(
-            "Adds status.featureLevel and status.operator, and status.progress and"
-                + " status.serviceAccountName of the cluster's backups. The plugin of 0.5.0 cannot"
-                + " read these, and the deprecated kvorum-operator-api cannot read the first two."
-                + " If it is set, it also decides whether operations and schedules get"
-                + " status.conditions. Default: only those conditions are added.")
+            "Adds status.featureLevel and status.operator, status.progress and"
+                + " status.serviceAccountName of the cluster's backups, and status.conditions of"
+                + " its operations and schedules, which deployment tools wait for. The plugin of"
+                + " 0.5.0 and the deprecated kvorum-operator-api cannot read all of these."
+                + " Default: false.")
         Boolean extendedStatus) {
 
   /** Quota that the server uses when none is given, in bytes. */

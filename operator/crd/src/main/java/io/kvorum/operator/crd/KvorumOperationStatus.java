@@ -27,7 +27,7 @@ public record KvorumOperationStatus(
     @JsonPropertyDescription("The result of a recovery or a restore, while the cluster scales up again.")
         @Size(max = Api.MESSAGE) String reached,
     @JsonPropertyDescription("The conditions Ready, after a success, and Stalled, after a failure or rejection."
-        + " They are absent if only a Fabric8 client has written the resource, unless the cluster has spec.extendedStatus.")
+        + " They need the cluster's spec.extendedStatus.")
         @Size(max = 8) List<Condition> conditions) {
   /** Of an operation that nobody has looked at. */
   public static final KvorumOperationStatus EMPTY = KvorumOperationStatusBuilder.builder().build();

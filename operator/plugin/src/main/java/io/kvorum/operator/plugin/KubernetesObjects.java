@@ -7,7 +7,6 @@ import io.kvorum.client.LimitedInput;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
-import io.kvorum.operator.runtime.OperatorVersion;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
@@ -34,8 +33,6 @@ final class KubernetesObjects implements Objects {
   @SuppressWarnings("removal") // With this method, an unreadable file gets the message of read().
   KubernetesObjects(Path kubeconfig, String context, String namespace) {
     Config config = kubeconfig == null ? Config.autoConfigure(context) : Config.fromKubeconfig(context, read(kubeconfig), kubeconfig.toString());
-    // The field manager tells the operator that this plugin can read the conditions of its operations.
-    config.setUserAgent("kubectl-kvorum/" + OperatorVersion.read());
     elliptic(config);
     proxy(config, System.getenv());
     this.client = new KubernetesClientBuilder().withConfig(config).build();

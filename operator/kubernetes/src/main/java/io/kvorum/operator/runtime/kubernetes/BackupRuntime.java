@@ -32,7 +32,6 @@ import io.kvorum.operator.desired.Revision;
 import io.kvorum.operator.desired.RevisionRecord;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.event.Readiness;
-import io.kvorum.operator.observe.Authorship;
 import io.kvorum.operator.runtime.Owners;
 import io.kvorum.operator.runtime.RefusedException;
 import java.net.HttpURLConnection;
@@ -41,7 +40,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 
 /** What backups and schedules are made of on Kubernetes: their own objects, Jobs, and the pods that leave results. Safe for several threads. */
@@ -221,9 +219,7 @@ public final class BackupRuntime {
 
   /** Writes the status when it differs from what was read; a concurrent change makes it fail and ends the pass. */
   public void write(KvorumBackupSchedule schedule, KvorumBackupScheduleStatus planned) {
-    // The cached schedule has no field managers.
-    KvorumBackupSchedule stored = Objects.requireNonNullElse(client.resource(schedule).get(), schedule);
-    boolean conditions = Authorship.wantsConditions(stored, cluster(schedule.getMetadata().getNamespace(), schedule.getSpec().clusterRef()));
+    boolean conditions = cluster(schedule.getMetadata().getNamespace(), schedule.getSpec().clusterRef()).filter(KvorumCluster::hasExtendedStatus).isPresent();
     KvorumBackupScheduleStatus status = conditions ? planned : KvorumBackupScheduleStatusBuilder.builder(planned).conditions(List.of()).build();
     if (Writes.changes(status, schedule.getStatus())) {
       client.resource(KvorumResource.withStatus(schedule, status)).updateStatus();

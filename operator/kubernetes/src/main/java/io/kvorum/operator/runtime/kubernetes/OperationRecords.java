@@ -10,7 +10,6 @@ import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.crd.KvorumOperationStatusBuilder;
 import io.kvorum.operator.crd.KvorumResource;
 import io.kvorum.operator.desired.Names;
-import io.kvorum.operator.observe.Authorship;
 import io.kvorum.operator.plan.OperationHistory;
 import io.kvorum.operator.runtime.Owners;
 import io.kvorum.operator.runtime.RefusedException;
@@ -71,16 +70,16 @@ public final class OperationRecords {
       cluster.ifPresent(one -> record(one, KvorumResource.withStatus(stored, status)));
     }
     return client
-        .resource(KvorumResource.withStatus(seen, withConditions(cluster, stored, status)))
+        .resource(KvorumResource.withStatus(seen, withConditions(cluster, status)))
         .updateStatus();
   }
 
-  /** Returns the status as it is written. The operation must have its field managers. */
+  /** Returns the status as it is written. Released clients fail on its conditions. */
   public KvorumOperationStatus withConditions(
-      Optional<KvorumCluster> cluster, KvorumOperation operation, KvorumOperationStatus status) {
+      Optional<KvorumCluster> cluster, KvorumOperationStatus status) {
     return KvorumOperationStatusBuilder.builder(status)
         .conditions(
-            Authorship.wantsConditions(operation, cluster)
+            cluster.filter(KvorumCluster::hasExtendedStatus).isPresent()
                 ? OperationStatuses.conditions(status, clock.instant())
                 : List.of())
         .build();

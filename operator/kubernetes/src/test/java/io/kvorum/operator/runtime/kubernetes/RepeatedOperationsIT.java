@@ -3,8 +3,11 @@ package io.kvorum.operator.runtime.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.OperationAdmission;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationStatus;
 import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
@@ -95,6 +98,11 @@ class RepeatedOperationsIT extends ApiServerFixture {
 
   @Test
   void deploymentToolsSeeThatItIsUnobservedAndThenRejected() {
+    client
+        .resources(KvorumCluster.class)
+        .inNamespace(namespace)
+        .withName("kv")
+        .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"spec\": {\"extendedStatus\": true}}");
     KvorumOperation early = sync("helm", "recoverQuorum: {acknowledgeDataLoss: true}");
     assertThat(client.resource(early).get().known().observedGeneration()).isEqualTo(-1);
     client.resource(early).delete();
@@ -111,12 +119,8 @@ class RepeatedOperationsIT extends ApiServerFixture {
   }
 
   @Test
-  void anOperationOfAnOlderPluginGetsNoFieldThatItCannotRead() {
-    String yaml = "metadata: {name: o, namespace: %s}\nspec: {clusterRef: kv, restart: {}}";
-    KvorumOperation created =
-        client
-            .resource(Serialization.unmarshal(yaml.formatted(namespace), KvorumOperation.class))
-            .create();
+  void byDefaultAnOperationGetsNoFieldThatReleasedClientsCannotRead() {
+    KvorumOperation created = sync("kubectl", "restart: {}");
     run();
     assertThat(client.resource(created).get().known().phase()).isEqualTo(Phase.SUCCEEDED);
     assertThat(
