@@ -15,8 +15,8 @@ import java.util.List;
  * @param index APPEND: index before the first entry; APPEND_RESPONSE: last index now matched, or the rejected index; votes: candidate's last index; READ_INDEX_RESPONSE: the read index
  * @param commit sender's commit index
  * @param wireFlag only for copying a message; see {@link #isRejected} and {@link #isSenderSlow}
- * @param wireHint only for copying a message; see {@link #rejectHint}, {@link #isConditionalVote} and {@link #senderSnapshotIndex}
- * @param wireContext only for copying a message; see {@link #readId}, {@link #isTransferElection}, {@link #transferee} and {@link #wantsSnapshot}
+ * @param wireHint only for copying a message; see {@link #lastWantedIndex}, {@link #rejectHint}, {@link #isConditionalVote} and {@link #senderSnapshotIndex}
+ * @param wireContext only for copying a message; see {@link #readId}, {@link #isTransferElection}, {@link #transferee}, {@link #wantsSnapshot} and {@link #termAtRequestedIndex}
  * @param entries APPEND: the entries; PROPOSE: forwarded proposals (term and index 0)
  * @param snapshot SNAPSHOT and REPAIR_SNAPSHOT: what is being installed, else null
  */
@@ -58,6 +58,18 @@ public record Message(
   public long senderSnapshotIndex() {
     require(type == Type.REPAIR_RESPONSE);
     return wireHint;
+  }
+
+  /** The last entry that the sender of a REPAIR_REQUEST wants. Releases before 0.7.0 ignore this limit. */
+  public long lastWantedIndex() {
+    require(type == Type.REPAIR_REQUEST);
+    return wireHint == 0 ? Long.MAX_VALUE : wireHint;
+  }
+
+  /** The term at {@code index} in the log of the sender of a REPAIR_RESPONSE, or 0 if it is unknown or the sender is older than 0.7.0. */
+  public long termAtRequestedIndex() {
+    require(type == Type.REPAIR_RESPONSE);
+    return wireContext;
   }
 
   /** Identifies the read round of a HEARTBEAT, or the request of a READ_INDEX. The response repeats it. */

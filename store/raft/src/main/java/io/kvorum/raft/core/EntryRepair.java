@@ -112,7 +112,8 @@ final class EntryRepair {
     List<Entry> entries = List.of();
     if (held && parts.rules.isSameEntry(log.term(m.index()), m.logTerm())) {
       try {
-        entries = log.entries(m.index(), log.lastIndex() + 1, parts.config.maxMessageBytes());
+        long last = Math.clamp(m.lastWantedIndex(), m.index(), log.lastIndex());
+        entries = log.entries(m.index(), last + 1, parts.config.maxMessageBytes());
         if (entries.isEmpty()) {
           waitingRequests.put(m.from(), m);
           return;
@@ -122,9 +123,16 @@ final class EntryRepair {
       }
     }
     SnapshotMeta snapshot = parts.snapshots.get();
+    long term = m.index() <= log.lastIndex() ? log.termIfKnown(m.index()) : 0;
     parts.outbox.send(
         parts.outbox.repairResponse(
-            m.from(), m.index(), entries, log.commit(), log.term(log.commit()), snapshot.index()));
+            m.from(),
+            m.index(),
+            term,
+            entries,
+            log.commit(),
+            log.term(log.commit()),
+            snapshot.index()));
     if (entries.isEmpty() && m.wantsSnapshot() && snapshot.index() >= m.index()) {
       parts.outbox.send(parts.outbox.repairSnapshot(m.from(), snapshot));
     }

@@ -102,8 +102,12 @@ final class Outbox {
     return new Message(Message.Type.REPAIR_REQUEST, self, to, 0, term, index, 0, false, 0, snapshot ? Message.CONTEXT_YES : 0, List.of(), null);
   }
 
-  Message repairResponse(long to, long index, List<Entry> entries, long commit, long commitTerm, long snapshotIndex) {
-    return new Message(Message.Type.REPAIR_RESPONSE, self, to, 0, commitTerm, index, commit, false, snapshotIndex, 0, entries, null);
+  Message comparisonRequest(long to, long index, long term, long lastIndex) {
+    return new Message(Message.Type.REPAIR_REQUEST, self, to, 0, term, index, 0, false, lastIndex, 0, List.of(), null);
+  }
+
+  Message repairResponse(long to, long index, long indexTerm, List<Entry> entries, long commit, long commitTerm, long snapshotIndex) {
+    return new Message(Message.Type.REPAIR_RESPONSE, self, to, 0, commitTerm, index, commit, false, snapshotIndex, indexTerm, entries, null);
   }
 
   Message repairSnapshot(long to, SnapshotMeta meta) {

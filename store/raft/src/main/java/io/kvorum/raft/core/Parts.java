@@ -26,6 +26,7 @@ final class Parts {
   final Proposing proposing;
   final StepDown stepDown;
   final EntryRepair repair;
+  final StartCheck startCheck;
   Health health = Health.GOOD;
 
   Parts(
@@ -53,6 +54,7 @@ final class Parts {
     this.proposing = new Proposing(this);
     this.stepDown = new StepDown(this);
     this.repair = new EntryRepair(this);
+    this.startCheck = new StartCheck(this);
   }
 
   /** An election was won: opens the term by an empty entry. */

@@ -96,6 +96,7 @@ public final class RaftCore {
     commitDue |= stored.commit() != parts.log.commit();
     parts.log.forgetFetched();
     parts.repair.tick();
+    parts.startCheck.tick();
     if (!parts.roles.isLeader()) {
       parts.election.tick();
       return;
@@ -201,7 +202,10 @@ public final class RaftCore {
       case READ_INDEX_RESPONSE -> parts.reads.onReadIndexResponse(m);
       case TRANSFER_LEADER -> parts.transfer.request(m.transferee());
       case REPAIR_REQUEST -> parts.repair.onRequest(m);
-      case REPAIR_RESPONSE -> parts.repair.onResponse(m);
+      case REPAIR_RESPONSE -> {
+        parts.startCheck.onResponse(m);
+        parts.repair.onResponse(m);
+      }
       case REPAIR_SNAPSHOT -> {
         if (parts.repair.onSnapshot(m)) {
           install = m.snapshot();
@@ -231,6 +235,11 @@ public final class RaftCore {
   /** Sets the guard, before the first tick. */
   public void guardProposals(ProposalGuard guard) {
     parts.proposing.guard = guard;
+  }
+
+  /** Makes this member compare the end of its log with its first leader; see {@link StartCheck}. It is called before the first tick. */
+  public void compareWithFirstLeader() {
+    parts.startCheck.begin();
   }
 
   /**

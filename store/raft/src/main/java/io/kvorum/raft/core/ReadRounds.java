@@ -96,7 +96,8 @@ final class ReadRounds {
   }
 
   void onReadIndexResponse(Message m) {
-    Forwarded request = forwarded.remove(m.readId());
+    // The driver asks again for a response that is dropped.
+    Forwarded request = parts.startCheck.isPending() ? null : forwarded.remove(m.readId());
     if (request == null) {
       return;
     }

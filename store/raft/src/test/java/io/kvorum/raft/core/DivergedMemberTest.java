@@ -144,7 +144,7 @@ class DivergedMemberTest {
   void anExcludedMemberStaysOutWhileAVoterHasCommittedAnotherHistory() {
     exclude();
     receive(message(Type.REPAIR_RESPONSE, 0, 10, 2, 10, entry(10, 2, "alice")));
-    receive(new Outbox(OTHER).repairResponse(SELF, 10, List.of(), 7, 3, 0));
+    receive(new Outbox(OTHER).repairResponse(SELF, 10, 0, List.of(), 7, 3, 0));
     assertThatThrownBy(() -> tick(10)).isSameAs(earlier);
   }
 
@@ -194,6 +194,56 @@ class DivergedMemberTest {
     assertThat(receive(message(Type.APPEND, 3, 10, 2, 10))).hasSize(1);
   }
 
+  @Test
+  void afterAStartAnUncommittedEntryOfAReusedTermHidesNoOtherHistory() {
+    startWith(entry(11, 3, ""));
+    assertThat(receive(message(Type.APPEND, 4, 11, 3, 12, entry(12, 4, ""))))
+        .extracting(Message::type, Message::index)
+        .containsExactly(tuple(Type.REPAIR_REQUEST, 10L));
+    assertThatThrownBy(() -> receive(comparison(3)))
+        .hasMessageContaining("entry 10 of term 2, but the leader has entry 10 of term 3");
+  }
+
+  @Test
+  void afterAStartOtherContentUnderTheSameTermStopsTheMember() {
+    for (Message response :
+        List.of(
+            comparison(2, entry(10, 2, "bob")),
+            comparison(2, entry(10, 2, "alice"), entry(11, 2, "bob")))) {
+      startWith(entry(11, 2, "alice"));
+      receive(message(Type.HEARTBEAT, 2, 0, 2, 11));
+      assertThat(member.core.status().commit()).isEqualTo(10);
+      assertThatThrownBy(() -> receive(response)).hasMessageContaining("has other content");
+    }
+  }
+
+  @Test
+  void entriesWaitUntilTheLeaderHasShownTheSameHistoryOrNeverResponds() {
+    startWith(entry(11, 2, "alice"));
+    receive(message(Type.APPEND, 3, 10, 2, 10, entry(11, 3, "")));
+    assertThat(receive(comparison(2, entry(10, 2, "alice"), entry(11, 3, ""))))
+        .extracting(Message::type, Message::index)
+        .containsExactly(tuple(Type.APPEND_RESPONSE, 11L));
+
+    startWith(entry(11, 3, ""));
+    for (int tick = 0; tick < 30; tick++) {
+      assertThat(receive(message(Type.APPEND, 3, 11, 3, 11, entry(12, 3, ""))))
+          .noneMatch(m -> m.type() == Type.APPEND_RESPONSE);
+      tick(1);
+    }
+    assertThat(member.durable.lastIndex()).isEqualTo(12);
+  }
+
+  private void startWith(Entry uncommitted) {
+    member.durable.append(List.of(uncommitted));
+    member.start();
+    member.core.compareWithFirstLeader();
+  }
+
+  private static Message comparison(long term, Entry... entries) {
+    return new Outbox(LEADER).repairResponse(SELF, 10, term, List.of(entries), 0, 0, 0);
+  }
+
   private void exclude() {
     member.start();
     member.core.exclude(earlier, () -> readmitted.set(true));
@@ -225,7 +275,7 @@ class DivergedMemberTest {
   }
 
   private static Entry entry(long index, long term, String data) {
-    return new Entry(term, index, EntryType.NORMAL, 0, data.getBytes(UTF_8));
+    return new Entry(term, index, EntryType.NORMAL, 1, data.getBytes(UTF_8));
   }
 
   private static Message message(

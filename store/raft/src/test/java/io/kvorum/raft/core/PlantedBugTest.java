@@ -191,7 +191,7 @@ class PlantedBugTest {
   }
 
   private static String violationAfterRollback(Rules rules) {
-    return violation(SimulatorTest.ROLLBACK_SEEDS_MIN, seed -> new Simulation(seed, SimulatorTest.EVENTS_PER_ROLLBACK, rules).withRollback().withoutDivergenceFile());
+    return violation(SimulatorTest.ROLLBACK_SEEDS_MIN, seed -> new Simulation(seed, SimulatorTest.EVENTS_PER_ROLLBACK, rules).withRollback().withoutChecksAtStart());
   }
 
   private static String violation(Rules rules, int seeds) {

@@ -31,7 +31,9 @@ final class SimDamage {
   }
 
   void delivered(Message m, SimMember to) {
-    if (m.type() == Message.Type.REPAIR_RESPONSE && !m.entries().isEmpty()) {
+    if (m.type() == Message.Type.REPAIR_RESPONSE
+        && !m.entries().isEmpty()
+        && to.view.damaged.contains(m.index())) {
       responses++;
     } else if (m.type() == Message.Type.REPAIR_SNAPSHOT && to.core.parts.log.isInstalling()) {
       snapshots++;

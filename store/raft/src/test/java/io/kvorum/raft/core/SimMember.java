@@ -19,6 +19,7 @@ class SimMember extends TestMember {
   /** What the files {@code diverged} and {@code lost-data} say. */
   DivergedLogException divergence;
   boolean lostData;
+  boolean comparesAtStart = true;
   /** The leaders up to this term may have counted acknowledgements from before this member's rollback. */
   long rolledBackInTerm;
   long seenCommitTerm;
@@ -75,6 +76,9 @@ class SimMember extends TestMember {
 
   void restart() {
     recover();
+    if (comparesAtStart) {
+      core.compareWithFirstLeader();
+    }
     if (divergence != null) {
       core.exclude(divergence, () -> {
         checker.evidence.readmits(this);

@@ -121,8 +121,8 @@ final class Simulation {
     return this;
   }
 
-  /** A planted bug: a member forgets at its next start that it has diverged. */
-  Simulation withoutDivergenceFile() {
+  /** A planted bug: a member that starts has forgotten that it has diverged, and compares nothing by itself. */
+  Simulation withoutChecksAtStart() {
     rollback.remembers = false;
     return this;
   }
@@ -470,6 +470,7 @@ final class Simulation {
       return;
     }
     member.pausedUntil = 0;
+    member.comparesAtStart = rollback.remembers;
     member.restart();
     long incarnation = member.incarnation;
     after(random.nextInt((int) TICK), () -> tick(member, incarnation));

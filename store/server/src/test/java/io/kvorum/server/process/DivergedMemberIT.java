@@ -53,6 +53,10 @@ class DivergedMemberIT {
   void aForcedStartKeepsTheWritesOfTheMember() throws Exception {
     try (Processes cluster = new Processes(temp, 3)) {
       rollBack(cluster);
+      // The leader probably uses the member's term again, and now has more entries of it too.
+      for (int i = 0; i < 60; i++) {
+        put(cluster, 0, "bob");
+      }
       startAndAwaitStop(cluster);
       cluster.killAll();
 
