@@ -276,7 +276,7 @@ final class Election {
     }
     int voters = parts.memberships.current().voters().size();
     int quorum = parts.memberships.current().quorum();
-    if (yes >= quorum || (conditional > 0 && yes + conditional == voters)) {
+    if (yes >= quorum || (conditional > 0 && yes + conditional == voters && !parts.memberships.hasUnapplied())) {
       return Outcome.WON;
     }
     return no > 0 && voters - no - conditional < quorum ? Outcome.LOST : Outcome.OPEN;

@@ -123,7 +123,9 @@ final class EntryRepair {
       }
     }
     SnapshotMeta snapshot = parts.snapshots.get();
-    long term = m.index() <= log.lastIndex() ? log.termIfKnown(m.index()) : 0;
+    // The response may arrive when this member leads, and has replaced its uncommitted entries.
+    long settled = parts.roles.isLeader() ? log.lastIndex() : log.commit();
+    long term = m.index() <= settled ? log.termIfKnown(m.index()) : 0;
     parts.outbox.send(
         parts.outbox.repairResponse(
             m.from(),

@@ -55,6 +55,11 @@ final class Memberships {
     return current.voters().size() == 1 && current.isVoter(id);
   }
 
+  /** Whether the log has a change that is not applied, so that there may be further voters. */
+  boolean hasUnapplied() {
+    return unappliedCount > 0;
+  }
+
   /** Whether a committed change waits to be applied. */
   boolean commitAwaitsApply() {
     return unappliedCount > 0 && unapplied[0] <= log.commit();

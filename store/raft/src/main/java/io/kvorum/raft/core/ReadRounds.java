@@ -96,7 +96,7 @@ final class ReadRounds {
   }
 
   void onReadIndexResponse(Message m) {
-    // The driver asks again for a response that is dropped.
+    // The end of that check fails the request.
     Forwarded request = parts.startCheck.isPending() ? null : forwarded.remove(m.readId());
     if (request == null) {
       return;
@@ -181,10 +181,7 @@ final class ReadRounds {
       finish(round.reads(), -1);
     }
     rounds.clear();
-    for (Forwarded request : forwarded.values()) {
-      finish(request.reads(), -1);
-    }
-    forwarded.clear();
+    failForwarded();
     List<Asked> own = new ArrayList<>();
     for (Asked asked : waiting) {
       if (asked.from() == 0) {
@@ -194,6 +191,14 @@ final class ReadRounds {
       }
     }
     waiting = own;
+  }
+
+  /** Gives up the requests to the leader, so that the driver asks again at once. */
+  void failForwarded() {
+    for (Forwarded request : forwarded.values()) {
+      finish(request.reads(), -1);
+    }
+    forwarded.clear();
   }
 
   private void finish(List<Asked> reads, long index) {

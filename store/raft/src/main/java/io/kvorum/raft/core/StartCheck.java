@@ -115,6 +115,7 @@ final class StartCheck {
     pending = false;
     own = List.of();
     held = null;
+    parts.reads.failForwarded();
     if (append != null
         && append.term() == parts.roles.term()
         && append.from() == parts.roles.leader()) {

@@ -2,8 +2,11 @@ package io.kvorum.raft.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.raft.Entry;
+import io.kvorum.raft.EntryType;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.Membership;
+import io.kvorum.raft.MembershipChange;
 import io.kvorum.raft.Role;
 import java.util.List;
 import java.util.TreeSet;
@@ -79,6 +82,20 @@ class LostEndElectionTest {
       assertThat(log.lastIndex()).isEqualTo(longest + 1);
       assertThat(log.lostTerm()).isZero();
     }
+  }
+
+  @Test
+  void theVotersAreNotAllWhileTheCandidateHasAChangeThatMayBeCommitted() {
+    start(List.of(1L, 2L), List.of(3L));
+    byte[] promotion = new MembershipChange(MembershipChange.Kind.PROMOTE, 3, new byte[0]).encode();
+    keep(LAST, 2, LAST);
+    TestMember first = cluster.node(1);
+    cluster.crash(1, -1);
+    cluster.isolate(List.of(3L));
+    first.durable.append(List.of(new Entry(1, LAST + 1, EntryType.MEMBERSHIP, 0, promotion)));
+    cluster.restart(1);
+    pass(100);
+    assertThat(leaders()).isEmpty();
   }
 
   @Test
