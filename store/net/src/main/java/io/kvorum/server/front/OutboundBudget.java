@@ -319,6 +319,7 @@ public final class OutboundBudget implements MetricSource {
     private Held hold(Resource resource, Account account, long size, boolean written, boolean builtOnHeap) {
       Pool pool = resource == Resource.EVENT_MEMORY ? events : responses;
       AtomicLong ofConnection = pool == events ? eventBytes : bytes;
+      long since = nanoTime.getAsLong();
       long onHeap;
       long counted;
       synchronized (OutboundBudget.this) {
@@ -331,7 +332,7 @@ public final class OutboundBudget implements MetricSource {
         closeSlow();
         return null;
       }
-      Held answer = new Held(this, size, nanoTime.getAsLong(), onHeap, () -> pool.release(account, counted), ofConnection);
+      Held answer = new Held(this, size, since, onHeap, () -> pool.release(account, counted), ofConnection);
       if (size > SMALL_BYTES) {
         synchronized (this) {
           large.add(answer);
