@@ -5,9 +5,10 @@ import io.kvorum.raft.Entry;
 import io.kvorum.raft.LogView;
 import io.kvorum.raft.Membership;
 import io.kvorum.raft.Message;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
-import java.util.Optional;
+import java.util.List;
 import java.util.Set;
 
 /**
@@ -17,7 +18,10 @@ import java.util.Set;
  * <ol>
  *   <li>The member neither votes, campaigns, follows a leader nor supplies entries to its peers.
  *   <li>It asks the voters for its last committed entry, with the request of {@link EntryRepair}.
- *   <li>The exclusion ends if a quorum has that entry, and no voter has shown another history.
+ *       If that is an election's empty entry, it asks for all back to the last one with data.
+ *   <li>The exclusion ends if a quorum has these entries, and no voter has shown another history. A
+ *       rollback can make two leaders use one index and term, so only the same content is proof. A
+ *       member whose log lacks that content stays out.
  *   <li>Otherwise it stops again with the earlier evidence, an election timeout after a voter has
  *       shown that it went on without that entry. Until then, it waits.
  * </ol>
@@ -27,10 +31,10 @@ final class Exclusion {
   private final DivergedLogException cause;
   private final long index;
 
-  /** A rollback can make two leaders use one index and term, so the content is compared too. */
-  private final Optional<Entry> own;
+  /** The entries that a quorum must have. It is empty if the log cannot supply them. */
+  private final List<Proof> proofs;
 
-  private final Set<Long> holders = new HashSet<>();
+  private record Proof(Entry own, Set<Long> holders) {}
 
   /** A voter has gone on, and does not show the entry. It may only have cut it. */
   private boolean doubted;
@@ -45,59 +49,71 @@ final class Exclusion {
     this.cause = cause;
     RaftLog log = parts.log;
     this.index = Math.clamp(cause.committedIndex(), log.commit(), log.lastIndex());
-    this.own = read(log, index);
-    holders.add(parts.id);
+    List<Entry> own = index < cause.committedIndex() ? List.of() : entriesToCompare(log, index);
+    this.proofs = own.stream().map(it -> new Proof(it, new HashSet<>(Set.of(parts.id)))).toList();
   }
 
-  private static Optional<Entry> read(RaftLog log, long index) {
+  private static List<Entry> entriesToCompare(RaftLog log, long index) {
+    List<Entry> newestFirst = new ArrayList<>();
+    long lowest = Math.max(log.firstIndex(), index - HistoryCheck.EMPTY_ENTRIES_MAX);
     try {
-      return index < log.firstIndex()
-          ? Optional.empty()
-          : log.entries(index, index + 1, 1).stream().findFirst();
+      for (long at = index; at >= lowest; at--) {
+        newestFirst.addAll(log.entries(at, at + 1, 1));
+        if (newestFirst.getLast().data().length > 0) {
+          return newestFirst;
+        }
+      }
     } catch (LogView.DamagedException damaged) {
-      return Optional.empty();
+      // Nothing else can stand in for the content.
     }
+    return List.of();
   }
 
   /** Returns whether the exclusion has ended. */
   boolean tick() {
     Membership membership = parts.memberships.current();
-    if (!contradicted
-        && holders.stream().filter(membership::isVoter).count() >= membership.quorum()) {
+    if (!contradicted && !proofs.isEmpty() && proofs.stream().allMatch(this::isHeldByQuorum)) {
       parts.log.commitTo(index);
       return true;
     }
-    if ((doubted || contradicted) && ++ticksSinceObjection >= parts.config.electionTicks()) {
+    if ((doubted || contradicted || proofs.isEmpty())
+        && ++ticksSinceObjection >= parts.config.electionTicks()) {
       throw cause;
     }
     if (ticks++ % EntryRepair.RETRY_TICKS == 0) {
-      for (long voter : membership.voters()) {
-        if (!holders.contains(voter)) {
-          parts.outbox.send(parts.outbox.repairRequest(voter, index, term(), false));
+      for (Proof proof : proofs) {
+        Entry own = proof.own;
+        for (long voter : membership.voters()) {
+          if (!proof.holders.contains(voter)) {
+            parts.outbox.send(parts.outbox.repairRequest(voter, own.index(), own.term(), false));
+          }
         }
       }
     }
     return false;
   }
 
+  private boolean isHeldByQuorum(Proof proof) {
+    Membership membership = parts.memberships.current();
+    return proof.holders.stream().filter(membership::isVoter).count() >= membership.quorum();
+  }
+
   void step(Message m) {
-    if (m.type() != Message.Type.REPAIR_RESPONSE || m.index() != index) {
-      return;
-    }
-    contradicted |= parts.log.contradictsCommitted(m.commit(), m.logTerm());
-    if (!m.entries().isEmpty() && isOwn(m.entries().getFirst())) {
-      holders.add(m.from());
-    } else {
-      doubted |= m.commit() >= index || parts.log.lacks(m.commit(), m.logTerm());
+    for (Proof proof : proofs) {
+      if (m.type() == Message.Type.REPAIR_RESPONSE && m.index() == proof.own.index()) {
+        contradicted |= parts.log.contradictsCommitted(m.commit(), m.logTerm());
+        if (!m.entries().isEmpty() && isSame(proof.own, m.entries().getFirst())) {
+          proof.holders.add(m.from());
+        } else {
+          doubted |= m.commit() >= m.index() || parts.log.lacks(m.commit(), m.logTerm());
+        }
+      }
     }
   }
 
-  private boolean isOwn(Entry entry) {
-    return entry.term() == term()
-        && own.map(mine -> Arrays.equals(mine.data(), entry.data())).orElse(true);
-  }
-
-  private long term() {
-    return parts.log.term(index);
+  private static boolean isSame(Entry own, Entry other) {
+    return own.term() == other.term()
+        && own.timeMillis() == other.timeMillis()
+        && Arrays.equals(own.data(), other.data());
   }
 }

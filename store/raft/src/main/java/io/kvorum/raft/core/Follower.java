@@ -53,7 +53,7 @@ final class Follower {
   }
 
   void onAppend(Message m) {
-    if (!obeys(m) || parts.startCheck.holds(m)) {
+    if (!obeys(m) || parts.historyCheck.holds(m)) {
       return;
     }
     RaftLog log = parts.log;
@@ -99,7 +99,7 @@ final class Follower {
         }
         comparedTo = log.matches(m.commit(), m.logTerm()) ? m.commit() : comparedTo;
       }
-      log.commitTo(parts.startCheck.isPending() ? 0 : Math.min(m.commit(), comparedTo));
+      log.commitTo(parts.historyCheck.isPending() ? 0 : Math.min(m.commit(), comparedTo));
     }
     parts.outbox.send(parts.outbox.heartbeatResponse(m.from(), parts.roles.term(), log.commit(), m.readId(), parts.health != Health.GOOD || log.missing() != 0));
   }

@@ -26,7 +26,7 @@ final class Parts {
   final Proposing proposing;
   final StepDown stepDown;
   final EntryRepair repair;
-  final StartCheck startCheck;
+  final HistoryCheck historyCheck;
   Health health = Health.GOOD;
 
   Parts(
@@ -54,7 +54,7 @@ final class Parts {
     this.proposing = new Proposing(this);
     this.stepDown = new StepDown(this);
     this.repair = new EntryRepair(this);
-    this.startCheck = new StartCheck(this);
+    this.historyCheck = new HistoryCheck(this);
   }
 
   /** An election was won: opens the term by an empty entry. */
@@ -72,6 +72,7 @@ final class Parts {
     election.roleChanged();
     follower.roleChanged();
     stepDown.roleChanged();
+    historyCheck.roleChanged();
     if (!roles.isLeader()) {
       replication.stop();
     }

@@ -96,7 +96,7 @@ public final class RaftCore {
     commitDue |= stored.commit() != parts.log.commit();
     parts.log.forgetFetched();
     parts.repair.tick();
-    parts.startCheck.tick();
+    parts.historyCheck.tick();
     if (!parts.roles.isLeader()) {
       parts.election.tick();
       return;
@@ -203,7 +203,7 @@ public final class RaftCore {
       case TRANSFER_LEADER -> parts.transfer.request(m.transferee());
       case REPAIR_REQUEST -> parts.repair.onRequest(m);
       case REPAIR_RESPONSE -> {
-        parts.startCheck.onResponse(m);
+        parts.historyCheck.onResponse(m);
         parts.repair.onResponse(m);
       }
       case REPAIR_SNAPSHOT -> {
@@ -237,9 +237,9 @@ public final class RaftCore {
     parts.proposing.guard = guard;
   }
 
-  /** Makes this member compare the end of its log with its first leader; see {@link StartCheck}. It is called before the first tick. */
-  public void compareWithFirstLeader() {
-    parts.startCheck.begin();
+  /** Makes this member compare the end of its log with each new leader; see {@link HistoryCheck}. It is called before the first tick. */
+  public void compareWithLeaders() {
+    parts.historyCheck.begin();
   }
 
   /**
@@ -360,6 +360,7 @@ public final class RaftCore {
     List<Entry> append = parts.log.takeAppend();
     List<Entry> committed = parts.log.takeCommitted(parts.config.maxCommittedBytes());
     parts.proposing.committed(committed);
+    parts.historyCheck.committed(committed);
     // A restart must not take a member for a voter that left: its vote may be needed and never come.
     commitDue |= parts.memberships.handsOutChange(committed);
     HardState hardState = null;

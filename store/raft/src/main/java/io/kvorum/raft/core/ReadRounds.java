@@ -97,7 +97,7 @@ final class ReadRounds {
 
   void onReadIndexResponse(Message m) {
     // The end of that check fails the request.
-    Forwarded request = parts.startCheck.isPending() ? null : forwarded.remove(m.readId());
+    Forwarded request = parts.historyCheck.isPending() ? null : forwarded.remove(m.readId());
     if (request == null) {
       return;
     }

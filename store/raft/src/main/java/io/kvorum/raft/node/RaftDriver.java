@@ -92,7 +92,7 @@ public final class RaftDriver implements RaftNode {
     NonBlockingLog view = new NonBlockingLog(log, reader, this::wake);
     RaftCore core = new RaftCore(config, log.hardState(), start.membership(), start.index(), view, jitter, snapshots::newest);
     core.guardProposals(machine.proposalGuard());
-    core.compareWithFirstLeader();
+    core.compareWithLeaders();
     OperationTracker activity = new OperationTracker();
     LogStage stage = new LogStage(log, transport, this::wake, activity, this::fail);
     Applier applier = new Applier(config.id(), core, log, machine, time, failPoint, start, snapshots, lock, activity);

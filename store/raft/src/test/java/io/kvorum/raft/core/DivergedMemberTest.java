@@ -195,6 +195,29 @@ class DivergedMemberTest {
   }
 
   @Test
+  void anExcludedMemberWithoutItsOwnEntryHasNoProofAndStaysOut() {
+    member.checkpoint(0);
+    exclude();
+    receive(message(Type.REPAIR_RESPONSE, 0, 10, 2, 10, entry(10, 2, "bob")));
+    assertThatThrownBy(() -> tick(10)).isSameAs(earlier);
+    assertThat(readmitted).isFalse();
+  }
+
+  @Test
+  void anExcludedMemberIsNotReadmittedByTheEmptyEntryOfAnElection() {
+    Entry empty = new Entry(3, 11, EntryType.NORMAL, 0, new byte[0]);
+    member.durable.append(List.of(empty));
+    member.hardState = new HardState(3, 0, 11);
+    for (String leaders : List.of("bob", "alice")) {
+      exclude();
+      receive(message(Type.REPAIR_RESPONSE, 0, 11, 3, 11, empty));
+      receive(message(Type.REPAIR_RESPONSE, 0, 10, 3, 11, entry(10, 2, leaders)));
+      tick(1);
+      assertThat(readmitted.get()).isEqualTo(leaders.equals("alice"));
+    }
+  }
+
+  @Test
   void afterAStartAnUncommittedEntryOfAReusedTermHidesNoOtherHistory() {
     startWith(entry(11, 3, ""));
     assertThat(receive(message(Type.APPEND, 4, 11, 3, 12, entry(12, 4, ""))))
@@ -234,14 +257,86 @@ class DivergedMemberTest {
     assertThat(member.durable.lastIndex()).isEqualTo(12);
   }
 
+  @Test
+  void aRunningMemberComparesWithEachNewLeader() {
+    member.core.compareWithLeaders();
+    receive(message(Type.APPEND, 2, 10, 2, 11, entry(11, 2, "alice")));
+    receive(comparison(2, entry(10, 2, "alice")));
+    assertThat(member.applied).isEqualTo(11);
+
+    // This leader has another entry 11 from an earlier use of term 2, and has committed more.
+    assertThat(receive(message(Type.APPEND, 3, 11, 2, 14, entry(12, 2, "bob"))))
+        .extracting(Message::type, Message::index)
+        .containsExactly(tuple(Type.REPAIR_REQUEST, 11L));
+    assertThatThrownBy(() -> receive(comparison(11, 2, entry(11, 2, "bob"))))
+        .hasMessageContaining("entry 11 of term 2 has other content");
+    assertThat(member.durable.lastIndex()).isEqualTo(11);
+  }
+
+  @Test
+  void theEmptyEntriesOfElectionsHideNoOtherHistory() {
+    Entry empty = new Entry(3, 11, EntryType.NORMAL, 0, new byte[0]);
+    member.durable.append(List.of(empty));
+    member.hardState = new HardState(3, 0, 11);
+    for (String leaders : List.of("alice", "bob")) {
+      member.start();
+      member.core.compareWithLeaders();
+      receive(message(Type.APPEND, 3, 11, 3, 11));
+      assertThat(receive(comparison(11, 3, empty)))
+          .extracting(Message::type, Message::index)
+          .containsExactly(tuple(Type.REPAIR_REQUEST, 10L));
+      Message response = comparison(2, entry(10, 2, leaders));
+      if (leaders.equals("alice")) {
+        assertThat(receive(response)).extracting(Message::type).contains(Type.APPEND_RESPONSE);
+      } else {
+        assertThatThrownBy(() -> receive(response)).hasMessageContaining("has other content");
+      }
+    }
+  }
+
+  @Test
+  void anEmptyEntryIsNotTakenForTheLeadersWrite() {
+    startWith(new Entry(2, 11, EntryType.NORMAL, 0, new byte[0]));
+    receive(message(Type.APPEND, 3, 11, 2, 11));
+    assertThatThrownBy(() -> receive(comparison(2, entry(10, 2, "alice"), entry(11, 2, "bob"))))
+        .hasMessageContaining("entry 11 of term 2 has other content");
+  }
+
+  @Test
+  void theNextLeaderGetsAllQuestionsAndTheWholeTime() {
+    Entry empty = new Entry(3, 11, EntryType.NORMAL, 0, new byte[0]);
+    member.hardState = new HardState(3, 0, 11);
+    startWith(empty);
+    for (long term = 3; term < 9; term++) {
+      assertThat(receive(message(Type.APPEND, term, 11, 3, 11)))
+          .extracting(Message::type, Message::index)
+          .containsExactly(tuple(Type.REPAIR_REQUEST, 11L));
+      receive(comparison(11, 3, empty));
+      tick(9);
+      assertThat(sent).extracting(Message::type).containsOnly(Type.REPAIR_REQUEST);
+    }
+  }
+
+  @Test
+  void aLargeEntryIsAskedForOnlyOnce() {
+    startWith(entry(11, 2, "x".repeat(100_000)));
+    assertThat(receive(message(Type.APPEND, 3, 11, 2, 11))).hasSize(1);
+    tick(9);
+    assertThat(sent).hasSize(1);
+  }
+
   private void startWith(Entry uncommitted) {
     member.durable.append(List.of(uncommitted));
     member.start();
-    member.core.compareWithFirstLeader();
+    member.core.compareWithLeaders();
   }
 
   private static Message comparison(long term, Entry... entries) {
-    return new Outbox(LEADER).repairResponse(SELF, 10, term, List.of(entries), 0, 0, 0);
+    return comparison(10, term, entries);
+  }
+
+  private static Message comparison(long index, long term, Entry... entries) {
+    return new Outbox(LEADER).repairResponse(SELF, index, term, List.of(entries), 0, 0, 0);
   }
 
   private void exclude() {

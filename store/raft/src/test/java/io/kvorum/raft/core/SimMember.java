@@ -19,7 +19,7 @@ class SimMember extends TestMember {
   /** What the files {@code diverged} and {@code lost-data} say. */
   DivergedLogException divergence;
   boolean lostData;
-  boolean comparesAtStart = true;
+  boolean comparesWithLeaders = true;
   /** The leaders up to this term may have counted acknowledgements from before this member's rollback. */
   long rolledBackInTerm;
   long seenCommitTerm;
@@ -76,8 +76,8 @@ class SimMember extends TestMember {
 
   void restart() {
     recover();
-    if (comparesAtStart) {
-      core.compareWithFirstLeader();
+    if (comparesWithLeaders) {
+      core.compareWithLeaders();
     }
     if (divergence != null) {
       core.exclude(divergence, () -> {

@@ -32,7 +32,7 @@ final class SimRollback {
     UNDETECTABLE_SNAPSHOT,
     /** The candidate has cut the entry at which its history differs from that of its voter. */
     UNDETECTABLE_VOTE,
-    /** The peers have cut the entry that would prove the undo, or too many are excluded. */
+    /** A member has cut the entry that would prove the undo, or too many are excluded. */
     UNPROVABLE_UNDO
   }
 
@@ -160,8 +160,15 @@ final class SimRollback {
 
   private boolean peersShowItsEntry(SimMember member) {
     long known = Math.max(member.divergence.committedIndex(), member.checkpoint.index());
+    MemoryLog own = member.durable;
+    long first = own.firstIndex();
+    long write = Math.min(Math.max(known, member.hardState.commit()), own.lastIndex());
+    while (write >= first && own.entries(write, write + 1, 1).getFirst().data().length == 0) {
+      write--;
+    }
+    long needed = Math.min(known, write);
     long excluded = members.stream().filter(m -> m.divergence != null).count();
     return 2 * excluded < members.size()
-        && members.stream().allMatch(m -> m.id == member.id || m.durable.firstIndex() <= known);
+        && members.stream().allMatch(m -> m.durable.firstIndex() <= needed);
   }
 }

@@ -470,7 +470,7 @@ final class Simulation {
       return;
     }
     member.pausedUntil = 0;
-    member.comparesAtStart = rollback.remembers;
+    member.comparesWithLeaders = rollback.remembers;
     member.restart();
     long incarnation = member.incarnation;
     after(random.nextInt((int) TICK), () -> tick(member, incarnation));
