@@ -25,11 +25,13 @@ record ConfigText(String text, FileIdentity identity) {
       return Optional.of("its last line has no line break");
     }
     // A cut can only remove options or shorten their values, and it takes the last line with it.
-    boolean loses = changes.stream().anyMatch(c -> c.before().startsWith(c.after()));
+    long lost = changes.stream().filter(c -> c.before().startsWith(c.after())).count();
     String lastKey = before.lines().isEmpty() ? "" : key(before.lines().getLast());
     boolean endsEarly = before.text.startsWith(text) || count(lastKey) < before.count(lastKey);
-    return loses && endsEarly && identity.equals(before.identity)
-        ? Optional.of("it was rewritten in place, and its former end is missing")
+    // A new file may be whole, or an editor may still write it. Kubernetes links to a finished one.
+    long lostMax = identity.equals(before.identity) || lastKey.equals(END_MARKER) ? 0 : 1;
+    return lost > lostMax && endsEarly && identity.realPath().equals(before.identity.realPath())
+        ? Optional.of("its former end is missing")
         : Optional.empty();
   }
 

@@ -89,6 +89,27 @@ class HalfWrittenConfigTest {
   }
 
   @Test
+  void aNewFileThatLacksSeveralOfTheLastOptionsIsRefused() throws IOException {
+    start(WHOLE + "max-txn-ops: 64\n");
+    assertThatThrownBy(() -> replace(HEAD)).hasMessageContaining("its former end is missing");
+    assertThat(replace(HEAD + "...\n")).containsExactly("max-txn-ops=", "quota-backend-bytes=");
+  }
+
+  @Test
+  void aLinkToAnotherFileNeedsNoMarker() throws IOException {
+    start(WHOLE + "max-txn-ops: 64\n");
+    Files.delete(file());
+    Files.createSymbolicLink(file(), Files.writeString(directory.resolve("version-2"), HEAD));
+    assertThat(reload()).containsExactly("max-txn-ops=", "quota-backend-bytes=");
+  }
+
+  @Test
+  void aReplacementThatLosesAnOptionAndTheMarkerIsRefused() throws IOException {
+    start(WHOLE + "...\n");
+    assertThatThrownBy(() -> replace(HEAD)).hasMessageContaining("its former end is missing");
+  }
+
+  @Test
   void otherOptionsCanBeRemovedAndValuesCanShrink() throws IOException {
     start(WHOLE);
     assertThat(rewrite("name: a\n" + QUOTA)).containsExactly("max-learners=");
