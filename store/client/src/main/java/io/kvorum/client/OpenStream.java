@@ -19,6 +19,7 @@ import java.util.function.Consumer;
 public final class OpenStream<Q, A> {
   private final Channel channel;
   private final ClientCall<Q, A> call;
+  private final Executor context;
   private final Consumer<Status> onEnd;
   private final String endText;
   private boolean open = true;
@@ -37,17 +38,31 @@ public final class OpenStream<Q, A> {
       Consumer<A> onResponse,
       Consumer<Status> onEnd) {
     this.channel = channel;
+    this.context = context;
     this.onEnd = onEnd;
     this.endText = endText;
     // The stream must outlive a call of the application in whose context it happens to be opened.
     Context previous = Context.ROOT.attach();
     try {
       call = Headers.withLeader(channel).newCall(method, options);
-      call.start(new Responses(context, onResponse), new Metadata());
+      endOnException(
+          () -> {
+            call.start(new Responses(onResponse), new Metadata());
+            call.request(1);
+          });
     } finally {
       Context.ROOT.detach(previous);
     }
-    call.request(1);
+  }
+
+  /** The owner opens another stream only when it hears of this one's end. */
+  private void endOnException(Runnable step) {
+    try {
+      step.run();
+    } catch (RuntimeException e) {
+      Status failed = Status.UNAVAILABLE.withDescription("cannot use the stream: " + e);
+      context.execute(() -> fail(failed));
+    }
   }
 
   /** Whether the stream is open and uses this channel. */
@@ -57,7 +72,7 @@ public final class OpenStream<Q, A> {
 
   /** Sends a request. The stream must be open. */
   public void send(Q request) {
-    call.sendMessage(request);
+    endOnException(() -> call.sendMessage(request));
   }
 
   /** Ends the stream without a callback. */
@@ -79,11 +94,9 @@ public final class OpenStream<Q, A> {
   }
 
   private final class Responses extends ClientCall.Listener<A> {
-    private final Executor context;
     private final Consumer<A> onResponse;
 
-    Responses(Executor context, Consumer<A> onResponse) {
-      this.context = context;
+    Responses(Consumer<A> onResponse) {
       this.onResponse = onResponse;
     }
 

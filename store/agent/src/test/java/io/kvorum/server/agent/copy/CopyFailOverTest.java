@@ -6,9 +6,13 @@ import static io.kvorum.server.agent.copy.WatchClient.on;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
@@ -176,6 +180,30 @@ class CopyFailOverTest {
       }
     } finally {
       nowhere.shutdownNow();
+    }
+  }
+
+  @Test
+  void a_watch_that_is_cut_while_it_opens_is_opened_again() throws Exception {
+    AtomicBoolean first = new AtomicBoolean(true);
+    ClientInterceptor cutting =
+        new ClientInterceptor() {
+          @Override
+          public <Q, A> ClientCall<Q, A> interceptCall(MethodDescriptor<Q, A> method, CallOptions options, io.grpc.Channel next) {
+            ClientCall<Q, A> call = next.newCall(method, options);
+            if (method.getType() != MethodDescriptor.MethodType.UNARY && first.getAndSet(false)) {
+              call.cancel("cut", null);
+            }
+            return call;
+          }
+        };
+    try (LoneMember member = new LoneMember(temp.resolve("m"));
+        CopyRig rig = new CopyRig(temp.resolve("copy"), member.channel, List.of("p/"))) {
+      rig.awaitLive();
+      rig.upstream.turn(ClientInterceptors.intercept(member.channel, cutting));
+      await(() -> !first.get());
+      rig.reach(put(member.channel, "p/0", "after the cut"));
+      assertThat(rig.here("p/", 0)).hasSize(1);
     }
   }
 
