@@ -28,16 +28,16 @@ import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /** A store that does as the test says: what is asked is noted, and any call can be refused. */
 final class FakeStore implements AutoCloseable {
-  final List<String> asked = Collections.synchronizedList(new ArrayList<>());
+  final List<String> asked = new CopyOnWriteArrayList<>();
   final ManagedChannel channel;
   private final Server server;
   private final TreeMap<String, KeyValue> pairs = new TreeMap<>();

@@ -18,7 +18,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.UnknownHostException;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +42,7 @@ class KvorumNameResolverTest {
             throw new AssertionError(broken);
           });
   private final List<String> told = new CopyOnWriteArrayList<>();
-  private final List<EquivalentAddressGroup> groups = Collections.synchronizedList(new ArrayList<>());
+  private final List<EquivalentAddressGroup> groups = new CopyOnWriteArrayList<>();
   private final ExecutorService offload = Executors.newCachedThreadPool();
   private final List<Long> lookups = new CopyOnWriteArrayList<>();
   private final CompletableFuture<Void> slow = new CompletableFuture<>();

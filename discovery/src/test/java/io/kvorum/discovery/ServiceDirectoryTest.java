@@ -6,10 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grpc.Status;
 import io.kvorum.server.base.Await;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -68,7 +67,7 @@ class ServiceDirectoryTest {
 
   @Test
   void listeners_hear_of_each_change_until_they_are_taken_away() throws Exception {
-    List<Integer> heard = Collections.synchronizedList(new ArrayList<>());
+    List<Integer> heard = new CopyOnWriteArrayList<>();
     try (ServiceDirectory orders = open()) {
       orders.listen(
           found -> {
@@ -127,7 +126,7 @@ class ServiceDirectoryTest {
     store.put("services/orders/a", endpoint("10.0.0.1:80"));
     try (ServiceDirectory orders = open()) {
       Await.until("the watch", () -> store.asked.contains("watch 3"));
-      List<Integer> sizes = Collections.synchronizedList(new ArrayList<>());
+      List<Integer> sizes = new CopyOnWriteArrayList<>();
       orders.listen(found -> sizes.add(found.size()));
       store.put("services/orders/b", endpoint("10.0.0.2:80"));
       awaitAddresses(orders, "10.0.0.1:80", "10.0.0.2:80");

@@ -4,6 +4,8 @@ import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Channel;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseGrantRequest;
@@ -55,11 +57,20 @@ public abstract class KeptInstancesContract {
     KVGrpc.newBlockingStub(member()).put(put.setValue(copyFromUtf8(value)).setLease(lease).build());
   }
 
+  /** Takes another lease if a short one has expired before the put, as a real instance does. */
   private long register(int instance, long ttlSeconds) {
     LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build();
-    long lease = LeaseGrpc.newBlockingStub(member()).leaseGrant(grant).getID();
-    put(instance, new ServiceEntry("10.0.0." + instance + ":80", Map.of()).toJson(), lease);
-    return lease;
+    for (int attempt = 1; ; attempt++) {
+      long lease = LeaseGrpc.newBlockingStub(member()).leaseGrant(grant).getID();
+      try {
+        put(instance, new ServiceEntry("10.0.0." + instance + ":80", Map.of()).toJson(), lease);
+        return lease;
+      } catch (StatusRuntimeException e) {
+        if (e.getStatus().getCode() != Status.Code.NOT_FOUND || attempt == 3) {
+          throw e;
+        }
+      }
+    }
   }
 
   private void start(Duration keepExpired, int instances) throws Exception {

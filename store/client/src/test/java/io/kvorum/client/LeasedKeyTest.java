@@ -15,11 +15,10 @@ import io.kvorum.protocol.etcdserverpb.PutResponse;
 import io.kvorum.protocol.v1.LeasesGrpc;
 import io.kvorum.protocol.v1.PutWithLeaseRequest;
 import io.kvorum.protocol.v1.PutWithLeaseResponse;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -29,7 +28,7 @@ import org.junit.jupiter.api.Timeout;
 /** Runs against a server that can grant a lease and put a key in one call. */
 @Timeout(30)
 class LeasedKeyTest {
-  private final List<String> calls = Collections.synchronizedList(new ArrayList<>());
+  private final List<String> calls = new CopyOnWriteArrayList<>();
   private final LeasedKey key =
       new LeasedKey(ByteString.copyFromUtf8("k"), TimeUnit.SECONDS.toNanos(10));
   private Server server;

@@ -202,11 +202,12 @@ public class AgentTest {
       kv(between.channel).put(put("p", "1"));
       RangeRequest local = get("p").toBuilder().setSerializable(true).build();
       try (LoneMember left = pair.get(1)) {
+        // A serializable read may miss the put until this member has applied it.
+        assertThat(kv(left.channel).range(get("p")).getCount()).isOne();
         pair.get(0).close();
         for (int i = 0; i < 20; i++) {
           assertThat(kv(between.channel).range(local).getKvs(0).getValue().toStringUtf8()).isEqualTo("1");
         }
-        assertThat(left.url).isNotNull();
       }
       long began = System.nanoTime();
       assertThatThrownBy(() -> kv(between.channel).put(put("p", "2")))

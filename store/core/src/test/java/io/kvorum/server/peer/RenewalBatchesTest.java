@@ -26,11 +26,11 @@ import io.kvorum.server.lease.LeaseLeader;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -50,7 +50,7 @@ class RenewalBatchesTest implements RenewalBatches.Calls, LeaseLeader {
   private final Queue<Runnable> turns = new ArrayDeque<>();
   private final Queue<Runnable> delays = new ArrayDeque<>();
   private final RenewalBatches batches = new RenewalBatches(this, turns::add, delays::add);
-  private final List<String> calls = Collections.synchronizedList(new ArrayList<>());
+  private final List<String> calls = new CopyOnWriteArrayList<>();
   private final CompletableFuture<Completion<LeaseKeepAliveResponse>> slow =
       new CompletableFuture<>();
   private volatile ServerCallStreamObserver<LeaseRenewed> served;

@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -293,7 +294,7 @@ class CopyWatchTest {
   /** A caller that takes nothing for a while is owed everything, and costs no more than what is on its way. */
   @Test
   void a_slow_reader_of_a_relayed_watch_misses_nothing() throws Exception {
-    List<Long> seen = java.util.Collections.synchronizedList(new ArrayList<>());
+    List<Long> seen = new CopyOnWriteArrayList<>();
     AtomicReference<ClientCallStreamObserver<WatchRequest>> call = new AtomicReference<>();
     WatchGrpc.newStub(rig.local)
         .watch(

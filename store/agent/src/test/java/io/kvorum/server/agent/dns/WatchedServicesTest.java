@@ -98,16 +98,18 @@ class WatchedServicesTest {
     private final java.util.Set<io.grpc.ClientCall<?, ?>> calls = java.util.concurrent.ConcurrentHashMap.newKeySet();
     private volatile boolean cut;
 
-    void cut() {
+    synchronized void cut() {
       cut = true;
       calls.forEach(call -> call.cancel("cut", null));
       calls.clear();
     }
 
     @Override
-    public <Q, A> io.grpc.ClientCall<Q, A> interceptCall(io.grpc.MethodDescriptor<Q, A> method, io.grpc.CallOptions options, Channel next) {
+    public synchronized <Q, A> io.grpc.ClientCall<Q, A> interceptCall(io.grpc.MethodDescriptor<Q, A> method, io.grpc.CallOptions options, Channel next) {
       io.grpc.ClientCall<Q, A> call = next.newCall(method, cut ? options.withDeadlineAfter(0, TimeUnit.NANOSECONDS) : options);
-      calls.add(call);
+      if (method.getType() != io.grpc.MethodDescriptor.MethodType.UNARY) {
+        calls.add(call);
+      }
       return call;
     }
   }

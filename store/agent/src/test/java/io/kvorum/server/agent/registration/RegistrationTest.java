@@ -21,6 +21,7 @@ import io.kvorum.server.agent.probe.ProbeSettings;
 import io.kvorum.server.agent.probe.ProbeTarget;
 import io.kvorum.server.agent.probe.ReadinessSettings;
 import io.kvorum.server.base.Await;
+import io.kvorum.server.base.FreePorts;
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.metrics.MetricsText;
 import io.kvorum.server.runtime.LoneMember;
@@ -61,7 +62,7 @@ class RegistrationTest {
   @BeforeEach
   void start() throws Exception {
     member = new LoneMember(temp.resolve("m0"));
-    application = application(0);
+    application = application(FreePorts.one());
   }
 
   /** Takes connections until it is closed. */

@@ -12,6 +12,7 @@ import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.raft.log.ReadOnlyLog;
+import io.kvorum.server.base.Await;
 import io.kvorum.server.base.FileTrees;
 import io.kvorum.server.runtime.LoneMember;
 import io.kvorum.server.runtime.MemberFlags;
@@ -283,7 +284,10 @@ final class VolumeSnapshotsTest {
     awaitServing();
     assertThat(ALL.stream().map(this::get)).containsOnly(1);
     for (String wal : List.of("wal0", "wal1")) {
-      await(() -> Files.notExists(home.resolve(wal + "/0000000000000001.log")));
+      Await.until(
+          "the first WAL file is deleted",
+          30,
+          () -> Files.notExists(home.resolve(wal + "/0000000000000001.log")));
       assertThat(home.resolve(wal + "/set-aside")).isNotEmptyDirectory();
     }
   }
@@ -343,13 +347,5 @@ final class VolumeSnapshotsTest {
 
   private boolean hasFirstWalFile(int member) {
     return Files.exists(home.resolve("wal" + member + "/0000000000000001.log"));
-  }
-
-  private static void await(Callable<Boolean> condition) throws Exception {
-    long deadline = System.nanoTime() + SECONDS.toNanos(30);
-    while (!condition.call()) {
-      assertThat(System.nanoTime()).as("deadline").isLessThan(deadline);
-      Thread.sleep(20);
-    }
   }
 }
