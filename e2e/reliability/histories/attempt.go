@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -225,7 +226,10 @@ func (t *attempt) finish() error {
 // keepIfRepaired keeps an older data directory that got a checkpoint just before the kill. The member has then written to its WAL.
 func (t *attempt) keepIfRepaired() error {
 	after, err := fileStates(t.protected())
-	if err != nil || !slices.ContainsFunc(changedFiles(t.before, after), func(path string) bool { return strings.HasPrefix(path, t.dirs.wal()) }) {
+	changed := changedFiles(t.before, after)
+	t.w.log.Printf("%s has changed %v while it waited", t.Name, changed)
+	// Every start may rewrite the other files of the WAL directory, which have no entries.
+	if err != nil || !slices.ContainsFunc(changed, func(path string) bool { return filepath.Dir(path) == t.dirs.wal() && filepath.Ext(path) == ".log" }) {
 		return err
 	}
 	return t.keepOlderDirectory()
