@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -17,6 +18,14 @@ const (
 	// A reader may see only the end of a long report, so the lines that name a step's failures stand there again.
 	failuresRepeated = 3
 )
+
+// failedTestLine matches a line of Surefire's list of failures and errors, or the result of a failed Go test.
+var failedTestLine = regexp.MustCompile(`(?m)^(\[ERROR\] {3}[A-Z]| *--- FAIL: ).*$`)
+
+// namedFailures returns the first lines of a step's output that say what has failed.
+func namedFailures(output string) []string {
+	return append(failedTestLine.FindAllString(output, failuresRepeated), failureLine.FindAllString(output, failuresRepeated)...)
+}
 
 func clock(d time.Duration) string {
 	seconds := int(d.Round(time.Second).Seconds())
@@ -72,7 +81,7 @@ func report(out io.Writer, s *schedule, excluded []string, took time.Duration) b
 	retries := 0
 	for _, j := range s.jobs {
 		if j.state == failed {
-			for _, line := range failureLine.FindAllString(j.output, failuresRepeated) {
+			for _, line := range namedFailures(j.output) {
 				fmt.Fprintf(out, "failed in %s: %s\n", j.name, shortened(line))
 			}
 		}

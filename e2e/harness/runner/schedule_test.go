@@ -65,6 +65,24 @@ func TestTheReportNamesAFailureThatIsFarFromTheEndOfTheOutput(t *testing.T) {
 	}
 }
 
+func TestTheReportNamesTheFailedTestsOfMavenAndGo(t *testing.T) {
+	for _, failure := range []string{
+		"[ERROR]   AgentTest.itStarts:12 » IO Address already in use",
+		"[ERROR]   AgentTest$Nested>Contract.itStarts:12->start:40 [the state] ",
+		"[ERROR]   ServerIT » IO Failed to delete temp directory",
+		"    --- FAIL: TestWatch/compacted (0.20s)",
+	} {
+		s := newSchedule([]step{{name: "tests"}}, 2)
+		wantNext(t, s, "tests")
+		s.finish(s.job("tests"), outcome{err: "exit status 1", output: "[ERROR] Errors: \n" + failure + "\n[ERROR]   mvn <args> -rf :kvorum-agent\n"})
+		var out strings.Builder
+		report(&out, s, nil, time.Minute)
+		if !strings.HasSuffix(out.String(), "exit status 1\nfailed in tests: "+failure+"\n0 passed, 1 failed, 0 retried, in 01:00\n") {
+			t.Errorf("the report is:\n%s", &out)
+		}
+	}
+}
+
 var timedOut = outcome{err: "exit status 1", output: "FAIL watch (60s): context deadline exceeded\n"}
 
 func TestATimeoutIsRetriedAloneAndReported(t *testing.T) {
