@@ -12,6 +12,7 @@ import io.fabric8.kubernetes.api.model.batch.v1.CronJob;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.workload.Declaration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -37,7 +38,8 @@ public record TemplateCheck(boolean allowed, List<String> messages) {
       InjectionContext facts,
       Defaults defaults) {
     Optional<Pod> before = stored.flatMap(TemplateCheck::pod);
-    Optional<Pod> changed = pod(workload).filter(pod -> !before.equals(Optional.of(pod)));
+    boolean forced = stored.filter(old -> forcesRollout(old, workload)).isPresent();
+    Optional<Pod> changed = pod(workload).filter(pod -> forced || !before.equals(Optional.of(pod)));
     if (changed.filter(RunningPods::asksForAgent).isEmpty()) {
       return new TemplateCheck(true, List.of());
     }
@@ -46,7 +48,8 @@ public record TemplateCheck(boolean allowed, List<String> messages) {
       case Outcome.Present() -> new TemplateCheck(true, List.of());
       case Outcome.Patched patched -> new TemplateCheck(true, patched.warnings());
       case Outcome.Refused(List<String> reasons)
-          when before.isPresent() && losesPods(workload, before.get(), next, facts, defaults) ->
+          when before.isPresent()
+              && losesPods(workload, before.get(), next, forced, facts, defaults) ->
           new TemplateCheck(false, reasons);
       case Outcome.Refused(List<String> reasons) ->
           new TemplateCheck(
@@ -55,11 +58,28 @@ public record TemplateCheck(boolean allowed, List<String> messages) {
     };
   }
 
+  /** Returns whether a Deployment whose new pods are refused gets another strategy. */
+  private static boolean forcesRollout(HasMetadata stored, HasMetadata workload) {
+    return stored instanceof Deployment old
+        && workload instanceof Deployment next
+        && !Objects.equals(old.getSpec().getStrategy(), next.getSpec().getStrategy())
+        && old.getStatus() != null
+        && old.getStatus().getConditions().stream()
+            .anyMatch(one -> one.getType().equals("ReplicaFailure"));
+  }
+
   private static boolean losesPods(
-      HasMetadata workload, Pod before, Pod next, InjectionContext facts, Defaults defaults) {
+      HasMetadata workload,
+      Pod before,
+      Pod next,
+      boolean forced,
+      InjectionContext facts,
+      Defaults defaults) {
     // If pods of the old template have agents despite its mistakes, another webhook corrects them.
     List<String> mistakes = Injection.mistakes(next, defaults);
-    if (!mistakes.isEmpty() && Injection.mistakes(before, defaults).containsAll(mistakes)) {
+    if (!forced
+        && !mistakes.isEmpty()
+        && Injection.mistakes(before, defaults).containsAll(mistakes)) {
       return false;
     }
     if (workload instanceof CronJob) {

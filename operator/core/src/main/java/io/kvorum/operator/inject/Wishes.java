@@ -38,6 +38,8 @@ public final class Wishes {
   private static final Quantity DEFAULT_CPU = new Quantity("50m");
   private static final Quantity DEFAULT_MEMORY = new Quantity("192Mi");
   private static final Quantity DEFAULT_MEMORY_LIMIT = new Quantity("512Mi");
+  private static final Quantity MIN_MEMORY_LIMIT = new Quantity("32Mi");
+  private static final Quantity MAX_CPU_REQUEST = new Quantity("32");
 
   private final Map<String, String> annotations;
   private final List<String> problems = new ArrayList<>();
@@ -95,6 +97,9 @@ public final class Wishes {
 
   private Duration keepExpired() {
     String value = annotations.getOrDefault(Annotations.DNS_KEEP_EXPIRED, "0").strip();
+    if (value.equals("1d")) {
+      return Duration.ofDays(1);
+    }
     if (DURATION.matcher(value).matches()) {
       Duration duration = value.equals("0") ? Duration.ZERO : Duration.parse("PT" + value);
       if (duration.compareTo(MAX_KEEP_EXPIRED) <= 0) {
@@ -230,7 +235,7 @@ public final class Wishes {
   }
 
   /** What the API server would refuse would keep the whole pod from being made: strange resources and amounts, requests above their limits. */
-  private static ResourceRequirements checked(ResourceRequirements wanted) {
+  private ResourceRequirements checked(ResourceRequirements wanted) {
     Map<String, Quantity> requests = wanted.getRequests() == null ? Map.of() : wanted.getRequests();
     Map<String, Quantity> limits = wanted.getLimits() == null ? Map.of() : wanted.getLimits();
     limits.forEach(Wishes::amount);
@@ -243,6 +248,12 @@ public final class Wishes {
     }
     if (!wanted.getAdditionalProperties().isEmpty()) {
       throw new IllegalArgumentException("unknown fields");
+    }
+    // A forgotten unit would give the pod an agent that cannot start, or that fits on no node.
+    if (limits.getOrDefault("memory", MIN_MEMORY_LIMIT).compareTo(MIN_MEMORY_LIMIT) < 0
+        || requests.getOrDefault("cpu", DEFAULT_CPU).compareTo(MAX_CPU_REQUEST) > 0) {
+      problems.add(Annotations.RESOURCES + " must allow at least " + MIN_MEMORY_LIMIT + " of memory and request at most " + MAX_CPU_REQUEST
+          + " CPU cores; write the units, as in cpu=100m,memory=512Mi");
     }
     return new ResourceRequirementsBuilder().withRequests(requests).withLimits(limits).build();
   }

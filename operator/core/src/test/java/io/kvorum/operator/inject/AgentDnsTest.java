@@ -191,7 +191,7 @@ class AgentDnsTest {
   }
 
   @ParameterizedTest(name = "{0}")
-  @CsvSource({"5m, 300s", "1h30m5s, 5405s", "24h, 86400s"})
+  @CsvSource({"5m, 300s", "1h30m5s, 5405s", "24h, 86400s", "1d, 86400s"})
   void expiredInstancesAreKeptOnRequest(String annotation, String flag) {
     InjectedPod injected =
         InjectedPod.of(DNS + ", kvorum.io/dns-keep-expired: " + annotation, PLAIN);

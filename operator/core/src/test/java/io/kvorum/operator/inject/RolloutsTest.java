@@ -6,6 +6,8 @@ import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.LabelSelector;
 import io.fabric8.kubernetes.api.model.OwnerReference;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.apps.Deployment;
+import io.fabric8.kubernetes.api.model.apps.DeploymentStatus;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Examples;
@@ -13,6 +15,7 @@ import io.kvorum.operator.workload.Declaration.ClusterRef;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -103,6 +106,9 @@ class RolloutsTest implements InjectionContext {
         "agent-port: '80'",
         "agent-metrics-port: '2379'",
         "agent-resources: memory=lots",
+        "agent-resources: memory=512",
+        "agent-resources: memory=16Mi",
+        "agent-resources: cpu=100",
         "dns: perhaps",
         "dns-fallback: 'true'",
         "dns-port: '2379'",
@@ -160,6 +166,28 @@ class RolloutsTest implements InjectionContext {
 
     assertThat(check("StatefulSet", "", MISTAKE, MISTAKE.replace("kv}", "kv, a: b}")).allowed())
         .isTrue();
+  }
+
+  @Test
+  void aRolloutThatWaitsCannotBeForcedWithAnotherStrategy() {
+    pods.add(pod("web-old agent"));
+    Deployment waiting = (Deployment) workload("Deployment", ROLLING.formatted(3, 0, 1), MISTAKE);
+    waiting.setStatus(
+        Serialization.unmarshal(
+            "conditions: [{type: ReplicaFailure, status: 'True'}]", DeploymentStatus.class));
+    BiPredicate<String, String> allowed =
+        (spec, metadata) ->
+            TemplateCheck.of(
+                    workload("Deployment", spec, metadata),
+                    Optional.of(waiting),
+                    this,
+                    Examples.DEFAULTS)
+                .allowed();
+
+    assertThat(allowed.test("strategy: {type: Recreate},", MISTAKE)).isFalse();
+    assertThat(allowed.test(ROLLING.formatted(3, 3, 1), MISTAKE)).isFalse();
+    assertThat(allowed.test(ROLLING.formatted(2, 0, 2), MISTAKE)).isTrue();
+    assertThat(allowed.test("strategy: {type: Recreate},", GOOD)).isTrue();
   }
 
   @Test
