@@ -39,14 +39,9 @@ public final class BackupInformers implements BackupCaches {
   }
 
   /** A schedule is woken by the backups of its cluster: its own runs, and those that keep it from beginning one. */
-  List<EventSource<?, KvorumBackupSchedule>> ofSchedules(EventSourceContext<KvorumBackupSchedule> context) {
+  EventSource<?, KvorumBackupSchedule> ofSchedules(EventSourceContext<KvorumBackupSchedule> context) {
     schedules = context.getPrimaryCache();
-    return List.of(
-        new InformerEventSource<>(
-            Informers.paged(KvorumBackup.class, KvorumBackupSchedule.class)
-                .withSecondaryToPrimaryMapper(this::schedulesOf)
-                .build(),
-            context));
+    return new InformerEventSource<>(Informers.paged(KvorumBackup.class, KvorumBackupSchedule.class).withSecondaryToPrimaryMapper(this::schedulesOf).build(), context);
   }
 
   private Set<ResourceID> schedulesOf(KvorumBackup backup) {

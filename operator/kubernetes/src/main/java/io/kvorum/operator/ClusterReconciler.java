@@ -35,6 +35,7 @@ public final class ClusterReconciler implements Reconciler<KvorumCluster>, Clean
   private final Informers informers;
   private final Function<ResourceID, Unit> units;
   private final ClusterMetrics metrics;
+  private final Dependents dependents;
   private final Map<ResourceID, Unit> known = new ConcurrentHashMap<>();
 
   /** What one cluster needs from pass to pass. */
@@ -45,10 +46,11 @@ public final class ClusterReconciler implements Reconciler<KvorumCluster>, Clean
    * @param units makes a unit for a cluster
    * @param metrics counts what passes do
    */
-  public ClusterReconciler(Informers informers, Function<ResourceID, Unit> units, ClusterMetrics metrics) {
+  public ClusterReconciler(Informers informers, Function<ResourceID, Unit> units, ClusterMetrics metrics, Dependents dependents) {
     this.informers = informers;
     this.units = units;
     this.metrics = metrics;
+    this.dependents = dependents;
   }
 
   @Override
@@ -58,6 +60,7 @@ public final class ClusterReconciler implements Reconciler<KvorumCluster>, Clean
 
   @Override
   public UpdateControl<KvorumCluster> reconcile(KvorumCluster cluster, Context<KvorumCluster> context) {
+    dependents.follow(cluster, informers);
     return UpdateControl.<KvorumCluster>noUpdate().rescheduleAfter(pass(ResourceID.fromResource(cluster)));
   }
 
@@ -102,6 +105,7 @@ public final class ClusterReconciler implements Reconciler<KvorumCluster>, Clean
 
   private void forget(ResourceID id) {
     metrics.forget(id.getNamespace().orElse(""), id.getName());
+    dependents.forget(id);
     Unit unit = known.remove(id);
     if (unit != null) {
       unit.store().close();

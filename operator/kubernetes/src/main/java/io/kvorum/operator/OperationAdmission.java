@@ -7,8 +7,10 @@ import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.javaoperatorsdk.operator.api.reconciler.Context;
 import io.javaoperatorsdk.operator.api.reconciler.ControllerConfiguration;
+import io.javaoperatorsdk.operator.api.reconciler.EventSourceContext;
 import io.javaoperatorsdk.operator.api.reconciler.Reconciler;
 import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
+import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
@@ -23,6 +25,7 @@ import io.kvorum.operator.runtime.kubernetes.RestoredOperations;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -41,11 +44,19 @@ public final class OperationAdmission implements Reconciler<KvorumOperation> {
   private final KubernetesClient client;
   private final Clock clock;
   private final OperationRecords records;
+  private final Dependents dependents;
 
-  public OperationAdmission(KubernetesClient client, Clock clock) {
+  public OperationAdmission(KubernetesClient client, Clock clock, Dependents dependents) {
     this.client = client;
     this.clock = clock;
     this.records = new OperationRecords(client, clock);
+    this.dependents = dependents;
+  }
+
+  @Override
+  public List<EventSource<?, KvorumOperation>> prepareEventSources(
+      EventSourceContext<KvorumOperation> context) {
+    return List.of(dependents.operations);
   }
 
   @Override
@@ -79,7 +90,7 @@ public final class OperationAdmission implements Reconciler<KvorumOperation> {
     if (operation.known().phase().isFinal()) {
       // An earlier release has written no conditions.
       boolean complete =
-          records.withConditions(cluster, operation.known()).equals(operation.known());
+          records.withConditions(cluster, operation, operation.known()).equals(operation.known());
       return expire(
           cluster, complete ? operation : records.write(cluster, operation, operation.known()));
     }

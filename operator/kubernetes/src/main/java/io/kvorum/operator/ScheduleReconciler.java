@@ -19,21 +19,23 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** One pass over a schedule for each event of it, of the backups of its cluster, or of time: observe, plan, act, write the status. */
+/** One pass over a schedule for each event of it, of the spec or the backups of its cluster, or of time: observe, plan, act, write the status. */
 @ControllerConfiguration(name = "kvorumbackupschedule")
 public final class ScheduleReconciler implements Reconciler<KvorumBackupSchedule> {
   private final BackupInformers informers;
   private final BackupRuntime runtime;
+  private final Dependents dependents;
   private final SchedulePlanner planner = new SchedulePlanner();
 
-  public ScheduleReconciler(BackupInformers informers, BackupRuntime runtime) {
+  public ScheduleReconciler(BackupInformers informers, BackupRuntime runtime, Dependents dependents) {
     this.informers = informers;
     this.runtime = runtime;
+    this.dependents = dependents;
   }
 
   @Override
   public List<EventSource<?, KvorumBackupSchedule>> prepareEventSources(EventSourceContext<KvorumBackupSchedule> context) {
-    return informers.ofSchedules(context);
+    return List.of(informers.ofSchedules(context), dependents.schedules);
   }
 
   @Override

@@ -15,6 +15,7 @@ import io.kvorum.operator.AgentSecretReconciler;
 import io.kvorum.operator.BackupInformers;
 import io.kvorum.operator.BackupReconciler;
 import io.kvorum.operator.ClusterReconciler;
+import io.kvorum.operator.Dependents;
 import io.kvorum.operator.Informers;
 import io.kvorum.operator.OperationAdmission;
 import io.kvorum.operator.ReducedObjects;
@@ -116,13 +117,14 @@ public final class OperatorProcess {
             .restoringFrom(Settings.restoreSources(System.getenv()));
     Operator made = operator(settings, client, identity);
     StatusAuthor author = new StatusAuthor(identity, settings.leaseNamespace(), settings.publicLease());
-    made.register(new ClusterReconciler(informers, id -> unit(installation, author, id), new ClusterMetrics(metrics)), override -> watch(override, settings));
-    made.register(new OperationAdmission(working, clock), override -> watch(override, settings));
+    Dependents dependents = new Dependents();
+    made.register(new ClusterReconciler(informers, id -> unit(installation, author, id), new ClusterMetrics(metrics), dependents), override -> watch(override, settings));
+    made.register(new OperationAdmission(working, clock, dependents), override -> watch(override, settings));
     BackupInformers backups = new BackupInformers();
     BackupRuntime runtime = new BackupRuntime(installation, backups);
     // Backups are kept by the hundred; one that is at its end is looked at when something happens to it.
     made.register(new BackupReconciler(backups, runtime), override -> watch(override, settings).withReconciliationMaxInterval(LOOK_SELDOM));
-    made.register(new ScheduleReconciler(backups, runtime), override -> watch(override, settings));
+    made.register(new ScheduleReconciler(backups, runtime, dependents), override -> watch(override, settings));
     WorkloadInformers workloads = new WorkloadInformers(informers, new KubernetesClientBuilder().withKubernetesSerialization(ReducedObjects.ofAgentPods()).build());
     Optional<UserInformers> users = UserObjects.served(client, settings.namespaces()) ? Optional.of(new UserInformers()) : Optional.empty();
     if (users.isPresent()) {

@@ -175,7 +175,8 @@ public final class OperationHistory {
                     : entry.task().equals(task(operation)));
   }
 
-  private static boolean replacesData(KvorumOperation operation) {
+  /** Whether the operation can discard writes. */
+  public static boolean replacesData(KvorumOperation operation) {
     return operation.getSpec().restoreInPlace() != null
         || operation.getSpec().recoverQuorum() != null;
   }

@@ -219,7 +219,7 @@ public final class BackupRuntime {
 
   /** Writes the status when it differs from what was read; a concurrent change makes it fail and ends the pass. */
   public void write(KvorumBackupSchedule schedule, KvorumBackupScheduleStatus planned) {
-    boolean conditions = cluster(schedule.getMetadata().getNamespace(), schedule.getSpec().clusterRef()).filter(KvorumCluster::hasExtendedStatus).isPresent();
+    boolean conditions = ExtendedStatus.isWanted(client, cluster(schedule.getMetadata().getNamespace(), schedule.getSpec().clusterRef()), schedule);
     KvorumBackupScheduleStatus status = conditions ? planned : KvorumBackupScheduleStatusBuilder.builder(planned).conditions(List.of()).build();
     if (Writes.changes(status, schedule.getStatus())) {
       client.resource(KvorumResource.withStatus(schedule, status)).updateStatus();

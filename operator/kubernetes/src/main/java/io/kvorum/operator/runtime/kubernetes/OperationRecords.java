@@ -3,6 +3,7 @@ package io.kvorum.operator.runtime.kubernetes;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationStatus;
@@ -27,6 +28,11 @@ import java.util.logging.Logger;
  */
 public final class OperationRecords {
   private static final Logger LOG = Logger.getLogger(OperationRecords.class.getName());
+
+  /**
+   * Marks a history that outlives its cluster, because the PVCs do and a restore would erase them.
+   */
+  private static final String RETAINED = Api.GROUP + "/retained";
 
   private final KubernetesClient client;
   private final Clock clock;
@@ -70,16 +76,16 @@ public final class OperationRecords {
       cluster.ifPresent(one -> record(one, KvorumResource.withStatus(stored, status)));
     }
     return client
-        .resource(KvorumResource.withStatus(seen, withConditions(cluster, status)))
+        .resource(KvorumResource.withStatus(seen, withConditions(cluster, seen, status)))
         .updateStatus();
   }
 
   /** Returns the status as it is written. Released clients fail on its conditions. */
   public KvorumOperationStatus withConditions(
-      Optional<KvorumCluster> cluster, KvorumOperationStatus status) {
+      Optional<KvorumCluster> cluster, KvorumOperation operation, KvorumOperationStatus status) {
     return KvorumOperationStatusBuilder.builder(status)
         .conditions(
-            cluster.filter(KvorumCluster::hasExtendedStatus).isPresent()
+            ExtendedStatus.isWanted(client, cluster, operation)
                 ? OperationStatuses.conditions(status, clock.instant())
                 : List.of())
         .build();
@@ -101,8 +107,14 @@ public final class OperationRecords {
       if (!isOurs(found, cluster)) {
         writes.create(wanted);
       }
-      // An orphan deletion or a restore has removed the owner.
-      var metadata = Map.of("ownerReferences", List.of(Owners.controlledBy(cluster)));
+      boolean retained =
+          OperationHistory.replacesData(operation)
+              || (found != null && found.getMetadata().getAnnotations().containsKey(RETAINED));
+      // An orphan deletion or a restore may have removed the owner.
+      Map<String, ?> metadata =
+          retained
+              ? Map.of("ownerReferences", List.of(), "annotations", Map.of(RETAINED, "true"))
+              : Map.of("ownerReferences", List.of(Owners.controlledBy(cluster)));
       writes.merge(wanted, Map.of("metadata", metadata, "data", patch));
       return true;
     } catch (RefusedException e) {

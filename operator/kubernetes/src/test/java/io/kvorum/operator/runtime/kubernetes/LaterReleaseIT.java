@@ -11,6 +11,7 @@ import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.BackupReconciler;
+import io.kvorum.operator.Dependents;
 import io.kvorum.operator.OperationAdmission;
 import io.kvorum.operator.ScheduleReconciler;
 import io.kvorum.operator.crd.KvorumBackup;
@@ -162,8 +163,8 @@ class LaterReleaseIT extends ApiServerFixture {
 
     assertThat(new BackupReconciler(null, backups).cleanup(backup, null).isRemoveFinalizer())
         .isFalse();
-    new ScheduleReconciler(null, backups).reconcile(schedule, null);
-    new OperationAdmission(client, Clock.systemUTC()).reconcile(operation, null);
+    new ScheduleReconciler(null, backups, new Dependents()).reconcile(schedule, null);
+    new OperationAdmission(client, Clock.systemUTC(), new Dependents()).reconcile(operation, null);
 
     assertThat(client.resource(backup).get().known().observedGeneration()).isEqualTo(-1);
     assertThat(client.resource(schedule).get().known().message()).contains("spec.retention.later");

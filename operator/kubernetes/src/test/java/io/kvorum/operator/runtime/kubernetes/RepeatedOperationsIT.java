@@ -6,6 +6,7 @@ import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.Dependents;
 import io.kvorum.operator.OperationAdmission;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
@@ -14,6 +15,8 @@ import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.crd.KvorumOperationStatusBuilder;
 import io.kvorum.operator.crd.KvorumResource;
 import java.time.Clock;
+import java.time.Duration;
+import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
 
 /** Applies the same operation again, as deployment tools and scripts do. */
@@ -36,7 +39,8 @@ class RepeatedOperationsIT extends ApiServerFixture {
   /** Returns the operation after OperationAdmission has come to rest, or null if it is deleted. */
   private KvorumOperation admit(KvorumOperation operation) {
     for (int pass = 0; pass < 4; pass++) {
-      new OperationAdmission(client, Clock.systemUTC()).reconcile(operation, null);
+      new OperationAdmission(client, Clock.systemUTC(), new Dependents())
+          .reconcile(operation, null);
     }
     return client.resource(operation).get();
   }
@@ -68,6 +72,45 @@ class RepeatedOperationsIT extends ApiServerFixture {
 
     sync("kustomize-controller", task);
     assertThat(runtime.surroundings().operations()).isEmpty();
+  }
+
+  @Test
+  void theRecordOfARestoreOutlivesItsClusterAsTheVolumesDo() {
+    var history = client.configMaps().inNamespace(namespace).withName("kv-operation-history");
+    BiConsumer<String, String> finish =
+        (manager, task) -> {
+          KvorumOperation operation = sync(manager, task);
+          client.resource(KvorumResource.withStatus(operation, LONG_AGO)).updateStatus();
+          client.resource(admit(operation)).delete();
+        };
+    finish.accept("helm", "restart: {}");
+    assertThat(history.get().getMetadata().getOwnerReferences()).hasSize(1);
+
+    finish.accept("helm", "recoverQuorum: {acknowledgeDataLoss: true}");
+    assertThat(history.get().getMetadata().getOwnerReferences()).isEmpty();
+
+    finish.accept("helm", "compact: {}");
+    assertThat(history.get().getMetadata().getOwnerReferences()).isEmpty();
+  }
+
+  @Test
+  void deploymentToolsSeeThatItsClusterIsMisspelled() {
+    client
+        .resources(KvorumCluster.class)
+        .inNamespace(namespace)
+        .withName("kv")
+        .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"spec\": {\"extendedStatus\": true}}");
+    String yaml = "metadata: {name: o, namespace: %s}\nspec: {clusterRef: vk, restart: {}}";
+    KvorumOperation operation =
+        client
+            .resource(Serialization.unmarshal(yaml.formatted(namespace), KvorumOperation.class))
+            .create();
+    Clock later = Clock.offset(Clock.systemUTC(), Duration.ofMinutes(1));
+    new OperationAdmission(client, later, new Dependents()).reconcile(operation, null);
+
+    assertThat(client.resource(operation).get().known().conditions())
+        .map(one -> one.type() + "=" + one.status())
+        .containsExactly("Ready=FALSE", "Stalled=TRUE");
   }
 
   @Test
