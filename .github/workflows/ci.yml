@@ -26,7 +26,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        lane: [unit, integration, compatibility, reliability, tools, kubernetes, packaging, extended, operator-1, operator-2, operator-3, operator-4, operator-5]
+        lane: [unit, integration, compatibility, reliability, tools, kubernetes, packaging, extended, operator-1, operator-2, operator-3, operator-4, operator-5, operator-6]
     steps:
       - uses: actions/checkout@v5
         with:

@@ -14,6 +14,9 @@ const (
 	LastVersion = "0.6.0"
 )
 
+// EarlierRelease is the release before the last one. Its kubectl plugin must still work.
+const EarlierRelease = "f4fb4732"
+
 // Versions returns the version in the root pom.xml and the next minor version, which are the tags
 // of kubernetes/k8s/images.sh. It initializes variables, so it panics outside a checkout.
 func Versions() (built, next string) {

@@ -26,7 +26,7 @@ const (
 
 var (
 	javaLanes     = []string{unit, integration}
-	operatorLanes = []string{"operator-1", "operator-2", "operator-3", "operator-4", "operator-5"}
+	operatorLanes = []string{"operator-1", "operator-2", "operator-3", "operator-4", "operator-5", "operator-6"}
 	endToEndLanes = append([]string{compatibility, reliability, tools, kubernetes, packaging, extended}, operatorLanes...)
 	fullLanes     = slices.Concat(javaLanes, endToEndLanes)
 	allLanes      = slices.Concat(fullLanes, []string{longRun, withGraalVM})
@@ -34,7 +34,7 @@ var (
 
 const (
 	lastRelease   = project.LastRelease
-	fifthRelease  = "f4fb4732"
+	fifthRelease  = project.EarlierRelease
 	fourthRelease = "2f309a73"
 	thirdRelease  = "d7a6619"
 	secondRelease = "6336d31"
@@ -227,6 +227,8 @@ func preparations(s settings) []step {
 		{name: "older-etcd", run: `[ -x "$PEERS_BIN/3.6/common.test" ] && [ -x "$PEERS_BIN/etcdctl34" ] || harness/peers/build.sh "$PEERS_BIN" older`},
 		{name: "etcd-3.5", run: `[ -x "$PEERS_BIN/3.5/etcdutl" ] || harness/peers/build.sh "$PEERS_BIN" 3.5`},
 		{name: "images-" + lastRelease, run: "kubernetes/k8s/release.sh " + lastRelease, after: built, requires: []requirement{history, gcc, jq}},
+		{name: "plugin-" + fifthRelease, run: "kubernetes/k8s/release.sh " + fifthRelease + " plugin", after: built, requires: []requirement{history}},
+		{name: "flux", run: "kubernetes/k8s/build.sh flux", needs: []string{"kubernetes-programs"}},
 	}
 	for _, release := range releases() {
 		steps = append(steps, step{name: "build-" + release, run: "reliability/roll/build.sh " + release, after: built, requires: []requirement{history}})
@@ -307,6 +309,9 @@ func scenarioGroups(s settings) []step {
 			}
 			if g.Name == "rollback" {
 				group.needs = append([]string{"images-" + lastRelease}, group.needs...)
+			}
+			if g.Name == "gitops" {
+				group.needs = append([]string{"images-" + lastRelease, "plugin-" + fifthRelease, "flux"}, group.needs...)
 			}
 			if g.Name == "sidecar" {
 				group.requires = append([]requirement{musl}, group.requires...)

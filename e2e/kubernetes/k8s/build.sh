@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds every binary from the Go modules pinned in mod/*/go.mod (+ go.sum) into $BIN.
-# build.sh [control|node|runtime|tools|dns|kubeadm|cert-manager]...   (default: the first four; `dns` is CoreDNS, which `node` has too)   A file that is there is not built again.
+# build.sh [control|node|runtime|tools|dns|kubeadm|cert-manager|flux]...   (default: the first four; `dns` is CoreDNS, which `node` has too)   A file that is there is not built again.
 # K8S_VERSION=1.36 takes the older Kubernetes, of mod/k8s-1.36; give it a K8S_BIN of its own.
 # `runtime` makes containerd, runc and the CNI plugins; it can be left out where the Debian packages containerd, runc and
 # containernetworking-plugins are installed; it needs the Debian packages libseccomp-dev and pkg-config.
@@ -79,6 +79,7 @@ cert-manager() {
   module=$(cd "$HERE/mod/cert-manager" && go mod download -json github.com/cert-manager/cert-manager | jq -er .Dir)
   awk 'FNR == 1 {print "---"} 1' "$module"/deploy/crds/*.yaml >"$BIN/cert-manager-crds.yaml"
 }
+flux() { go_build flux flux . -ldflags "-s -w"; }
 tools() {
   go_build k8s helm helm.sh/helm/v4/cmd/helm \
     -ldflags "-s -w -X helm.sh/helm/v4/internal/version.version=$(ver k8s helm.sh/helm/v4)"

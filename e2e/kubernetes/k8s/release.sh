@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
-# release.sh COMMIT
+# release.sh COMMIT [plugin]
 # Builds the images of a release from the git history, on this machine's C library, unless that is done. It prints a directory with
 # kvorum-store.tar, kvorum-operator.tar, and that release's charts/ and crds/. As with `images.sh quick`, every JVM uses only the C1
-# compiler, and the operator has no AOT cache.
+# compiler, and the operator has no AOT cache. The release's plugin is kvorum-operator/bin/kubectl-kvorum.
+# With the second argument `plugin`, it builds only that.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../../.." && pwd)
-out=$root/e2e/target/images-$(git -C "$root" rev-parse --verify "$1^{commit}")
+out=$root/e2e/target/${2:-operator}-$(git -C "$root" rev-parse --verify "$1^{commit}")
 mkdir -p "$root/e2e/target"
 exec 9>"$out.lock"
 flock 9
@@ -21,20 +22,28 @@ copy_with_full_name() { # ARCHIVE COPY
 	tar -cf "$2" -C "$files" oci-layout index.json blobs
 }
 
+build_images() {
+	"${maven[@]}" -pl store/server,operator -am -Dkvorum.aot.skip package >&2
+	IMAGE_ENV=JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1 "$here/base.sh" "$work/base.tar" >&2
+	JAVA_TOOL_OPTIONS="-XX:TieredStopAtLevel=1 -Dkvorum.training.calls=100" "${maven[@]}" -Pimage -pl images -Dkvorum.image.operator.trained \
+		-Dkvorum.image.base="tar://$work/base.tar" -Djib.useOnlyProjectCache -Djib.disableUpdateChecks package >&2
+	for image in kvorum-store kvorum-operator; do
+		copy_with_full_name "$work/images/target/$image.tar" "$out.partial/$image.tar"
+	done
+}
+
 if [ ! -d "$out" ]; then
 	work=$(mktemp -d)
 	trap 'rm -rf "$work" "$out.partial"' EXIT
 	git -C "$root" archive "$1" | tar -x -C "$work"
 	maven=("$root/mvnw" -q -B --no-transfer-progress -f "$work/pom.xml" -Dmaven.test.skip)
-	"${maven[@]}" -pl store/server,operator -am -Dkvorum.aot.skip package >&2
-	IMAGE_ENV=JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1 "$here/base.sh" "$work/base.tar" >&2
-	JAVA_TOOL_OPTIONS="-XX:TieredStopAtLevel=1 -Dkvorum.training.calls=100" "${maven[@]}" -Pimage -pl images -Dkvorum.image.operator.trained \
-		-Dkvorum.image.base="tar://$work/base.tar" -Djib.useOnlyProjectCache -Djib.disableUpdateChecks package >&2
 	mkdir -p "$out.partial"
-	for image in kvorum-store kvorum-operator; do
-		copy_with_full_name "$work/images/target/$image.tar" "$out.partial/$image.tar"
-	done
-	mv "$work"/{charts,crds} "$out.partial/"
+	if [ "${2:-}" = plugin ]; then
+		"${maven[@]}" -pl operator -am -Dkvorum.aot.skip package >&2
+	else
+		build_images
+	fi
+	mv "$work"/{charts,crds,operator/target/kvorum-operator} "$out.partial/"
 	mv "$out.partial" "$out"
 fi
 echo "$out"

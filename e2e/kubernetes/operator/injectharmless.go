@@ -56,13 +56,12 @@ type servedApps struct{ deployed }
 
 // injectHarmless calls two applications through their Services while their rollouts and their cluster are in trouble.
 func injectHarmless(w *world) error {
-	d, err := w.usersCluster(harmlessNamespace, "quotaBytes: 67108864")
-	if err != nil {
-		return err
-	}
-	s := servedApps{d}
+	s := servedApps{deployed{w, harmlessNamespace, "kv"}}
+	cluster := strings.Replace(shopCluster(s.namespace, s.name, s.name, "quotaBytes: 64Mi"), "replicas: 1", "replicas: 3", 1)
 	return suite.InOrder(
-		s.start, s.keepPodsDespiteMistakes, s.loseTheQuorum, s.fillTheStore, s.replaceAPod,
+		func() error { return w.apply(shopPlace(s.namespace, strings.Repeat("5a", 32), "") + "---" + cluster) },
+		func() error { return s.ready(5 * time.Minute) },
+		s.start, timed("each mistake is refused", s.keepPodsDespiteMistakes), timed("the quorum is back", s.loseTheQuorum), s.fillTheStore, s.replaceAPod,
 		rollouts{world: w, namespace: harmlessNamespace}.noCallFailed,
 		func() error { return w.tool("kubectl", "delete", "namespace", harmlessNamespace, "--wait=false") })
 }
@@ -90,21 +89,21 @@ func (s servedApps) start() error {
 		arguments += fmt.Sprintf(`, "%s:8080"`, service.text("spec", "clusterIP"))
 	}
 	caller := strings.Replace(waiter(s.namespace, "survey", ", labels: {app: survey}", ""), "[wait]", "["+arguments+"]", 1)
-	return suite.InOrder(func() error { return s.apply(caller) }, func() error { return s.answer("0") })
+	return suite.InOrder(func() error { return s.apply(caller) }, func() error { return s.respond("0") })
 }
 
-// answer waits until each application has one pod, which has an agent and has answered. That of web must be of this update.
-func (s servedApps) answer(update string) error {
-	return await("the pods answer through their Services", 4*time.Minute, func() error {
+// respond waits until each application has one pod, which has an agent and has responded. That of web must be of this update.
+func (s servedApps) respond(update string) error {
+	return await("the pods respond through their Services", 4*time.Minute, func() error {
 		pods, listErr := s.list("-n", s.namespace, "pods", "-l", "app in (web, db)")
-		answers, _, err := rollouts{world: s.world, namespace: s.namespace}.calls()
+		responses, _, err := rollouts{world: s.world, namespace: s.namespace}.calls()
 		if err := errors.Join(listErr, err); err != nil || len(pods) != 2 {
 			return errors.Join(fmt.Errorf("there are %d pods", len(pods)), err)
 		}
 		for _, p := range pods {
 			of := p.text("metadata", "annotations", "update")
-			if !hasAgent(p) || answers["service "+p.name()] == 0 || (p.name() != "db-0" && of != update) {
-				return fmt.Errorf("%s: update %q, agent %v, %d answers", p.name(), of, hasAgent(p), answers["service "+p.name()])
+			if !hasAgent(p) || responses["service "+p.name()] == 0 || (p.name() != "db-0" && of != update) {
+				return fmt.Errorf("%s: update %q, agent %v, %d responses", p.name(), of, hasAgent(p), responses["service "+p.name()])
 			}
 		}
 		return nil
@@ -124,7 +123,7 @@ func (s servedApps) keepPodsDespiteMistakes() error {
 			return err
 		}
 	}
-	return suite.InOrder(func() error { return s.change("Deployment", "web", "update", "0") }, func() error { return s.answer("0") })
+	return suite.InOrder(func() error { return s.change("Deployment", "web", "update", "0") }, func() error { return s.respond("0") })
 }
 
 func (s servedApps) reportsRefusal(annotation, value string) error {
@@ -140,12 +139,15 @@ func (s servedApps) reportsRefusal(annotation, value string) error {
 }
 
 func (s servedApps) loseTheQuorum() error {
-	if err := s.stopMembers(); err != nil {
+	err := s.withoutAQuorum(func() error {
+		// This is the length of the outage, and no wait for a condition.
+		time.Sleep(time.Minute)
+		return s.tool("kubectl", "-n", s.namespace, "wait", "kvc/"+s.name, "--for=condition=QuorumAvailable=False", "--timeout=10s")
+	})
+	if err != nil {
 		return err
 	}
-	// This is the length of the outage, and no wait for a condition.
-	time.Sleep(time.Minute)
-	return suite.InOrder(func() error { return s.patch(`{"hibernated": false}`) }, func() error { return s.ready(3 * time.Minute) })
+	return s.ready(3 * time.Minute)
 }
 
 // fillTheStore writes distinct keys, so that no compaction frees any space.
@@ -164,16 +166,16 @@ func (s servedApps) fillTheStore() error {
 		}
 		if _, err := c.Put(ctx, fmt.Sprint("ballast/", n), string(value)); errors.Is(err, rpctypes.ErrNoSpace) {
 			return nil
-		} else if err != nil {
+		} else if err != nil && !errors.Is(err, rpctypes.ErrTimeout) { // It does not matter whether such a write has happened.
 			return err
 		}
 	}
-	return errors.New("the store has taken three times its quota")
+	return errors.New("the store is not full after writes of three times its quota")
 }
 
 func (s servedApps) replaceAPod() error {
 	begin := time.Now()
-	err := suite.InOrder(func() error { return s.change("Deployment", "web", "update", "1") }, func() error { return s.answer("1") })
+	err := suite.InOrder(func() error { return s.change("Deployment", "web", "update", "1") }, func() error { return s.respond("1") })
 	note("a rolling update beside a full store: %v", time.Since(begin).Round(time.Second))
 	return err
 }

@@ -88,7 +88,7 @@ var scenarios = []scenario{
 		shows: "kvorum services drains, reweights and restores a pod, also across a restart of its agent."},
 	{name: "inject-outage", nodes: 1, run: injectOutage, needs: "inject-dns", removes: "inject-probes",
 		shows: "Restarted agents serve their DNS records and copy while no member runs, and a new pod starts."},
-	{name: "inject-harmless", nodes: 1, run: injectHarmless, needs: "install-operator",
+	{name: "inject-harmless", nodes: 1, run: injectHarmless, needs: "install-operator", alone: true,
 		shows: "A caller that never retries loses no call through an application's Service in rollouts with a mistake in each annotation, in a minute without a quorum, or in a rollout beside a full store."},
 	{name: "workload-changes", nodes: 1, run: workloadChanges, needs: "install-operator",
 		shows: "A Deployment runs a canary on another cluster, is rolled back and then moves, while its old pod keeps working. A CronJob keeps one Secret, and runs while its cluster is paused."},
@@ -184,6 +184,8 @@ var scenarios = []scenario{
 		shows: "The operator handles an upgrade from a released chart, quotas, name conflicts, a wrong image and an eviction by the kubelet."},
 	{name: "rollback", nodes: 1, run: rollback, removes: "install", alone: true,
 		shows: "The operator, the CRDs and a cluster of the last release are upgraded and rolled back under load, with the manual's commands. A change of the operator restarts no member. Users, sidecars and backups work at each stage."},
+	{name: "gitops", nodes: 1, run: gitOps, removes: "install", alone: true,
+		shows: "Flux's library applies the manual's examples and a restore again and again: through the upgrade from the last release, expiries, restarts of the operator and an outage. No write is lost, no pod restarts without a cause, and kstatus is right. The plugins of the last two releases work."},
 }
 
 const listNotes = `-scenarios runs in the order of this list, and does not add the scenarios that one needs.

@@ -126,6 +126,9 @@ func All() []Group {
 		{"rollback", 1, 420 * time.Second, [][][]string{
 			{{"rollback"}},
 		}},
+		{"gitops", 1, 15 * time.Minute, [][][]string{
+			{{"gitops"}},
+		}},
 		{"native", 1, 20 * time.Minute, [][][]string{
 			{{"install", "native", "certificates", "inject", "discovery"}},
 		}},
