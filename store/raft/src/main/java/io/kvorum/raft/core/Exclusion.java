@@ -21,7 +21,8 @@ import java.util.Set;
  *       If that is an election's empty entry, it asks for all back to the last one with data.
  *   <li>The exclusion ends if a quorum has these entries, and no voter has shown another history. A
  *       rollback can make two leaders use one index and term, so only the same content is proof. A
- *       member whose log lacks that content stays out.
+ *       member whose log lacks that content stays out. Other content under the index and term of an
+ *       uncommitted entry also shows another history.
  *   <li>Otherwise it stops again with the earlier evidence, an election timeout after a voter has
  *       shown that it went on without that entry. Until then, it waits.
  * </ol>
@@ -33,6 +34,9 @@ final class Exclusion {
 
   /** The entries that a quorum must have. It is empty if the log cannot supply them. */
   private final List<Proof> proofs;
+
+  /** The entries after those. A later leader may have replaced them, so no voter needs them. */
+  private final List<Entry> uncommitted;
 
   private record Proof(Entry own, Set<Long> holders) {}
 
@@ -51,6 +55,7 @@ final class Exclusion {
     this.index = Math.clamp(cause.committedIndex(), log.commit(), log.lastIndex());
     List<Entry> own = index < cause.committedIndex() ? List.of() : entriesToCompare(log, index);
     this.proofs = own.stream().map(it -> new Proof(it, new HashSet<>(Set.of(parts.id)))).toList();
+    this.uncommitted = parts.historyCheck.read(index + 1, log.lastIndex());
   }
 
   private static List<Entry> entriesToCompare(RaftLog log, long index) {
@@ -102,6 +107,7 @@ final class Exclusion {
     for (Proof proof : proofs) {
       if (m.type() == Message.Type.REPAIR_RESPONSE && m.index() == proof.own.index()) {
         contradicted |= parts.log.contradictsCommitted(m.commit(), m.logTerm());
+        contradicted |= m.entries().stream().anyMatch(this::contradictsUncommitted);
         if (!m.entries().isEmpty() && isSame(proof.own, m.entries().getFirst())) {
           proof.holders.add(m.from());
         } else {
@@ -109,6 +115,13 @@ final class Exclusion {
         }
       }
     }
+  }
+
+  private boolean contradictsUncommitted(Entry other) {
+    long at = other.index() - index - 1;
+    return at >= 0
+        && at < uncommitted.size()
+        && HistoryCheck.differs(uncommitted.get((int) at), other);
   }
 
   private static boolean isSame(Entry own, Entry other) {

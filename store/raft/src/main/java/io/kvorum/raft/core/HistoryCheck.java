@@ -106,7 +106,7 @@ final class HistoryCheck {
   }
 
   /** Returns nothing for entries that are damaged, or not in memory after the start. */
-  private List<Entry> read(long first, long last) {
+  List<Entry> read(long first, long last) {
     try {
       return first > last || first < parts.log.firstIndex()
           ? List.of()
@@ -181,7 +181,7 @@ final class HistoryCheck {
   }
 
   /** An entry without a time is empty, or each member has converted it from etcd by itself. */
-  private static boolean differs(Entry mine, Entry other) {
+  static boolean differs(Entry mine, Entry other) {
     return mine.term() == other.term()
         && (mine.timeMillis() != other.timeMillis()
             || (mine.timeMillis() != 0 && !Arrays.equals(mine.data(), other.data())));

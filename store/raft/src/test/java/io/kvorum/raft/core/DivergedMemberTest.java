@@ -325,6 +325,23 @@ class DivergedMemberTest {
     assertThat(sent).hasSize(1);
   }
 
+  @Test
+  void anExcludedMemberStaysOutWhileAVoterHasOtherContentInAnUncommittedEntry() {
+    member.durable.append(List.of(entry(11, 2, "alice")));
+    Entry committed = entry(10, 2, "alice");
+    exclude();
+    receive(message(Type.REPAIR_RESPONSE, 0, 10, 2, 11, committed, entry(11, 2, "bob")));
+    assertThatThrownBy(() -> tick(10)).isSameAs(earlier);
+    assertThat(readmitted).isFalse();
+
+    // After the undo, a later leader may have replaced that entry.
+    exclude();
+    receive(message(Type.REPAIR_RESPONSE, 0, 10, 3, 11, committed, entry(11, 3, "")));
+    tick(1);
+    assertThat(readmitted).isTrue();
+    assertThat(member.core.status().commit()).isEqualTo(10);
+  }
+
   private void startWith(Entry uncommitted) {
     member.durable.append(List.of(uncommitted));
     member.start();
