@@ -8,12 +8,13 @@ import java.util.List;
  * @param type which message
  * @param from sender's member id
  * @param to receiver's member id
- * @param term sender's term (PRE_VOTE and a granting answer to it: the term that the candidate would campaign for); 0 in PROPOSE, READ_INDEX, its response, TRANSFER_LEADER and the REPAIR messages
+ * @param term sender's term (PRE_VOTE and a granting answer to it: the term that the candidate would campaign for); 0 in PROPOSE, READ_INDEX, its response, TRANSFER_LEADER and the REPAIR messages,
+ *     except for a REPAIR_RESPONSE whose sender has reached the {@link #requesterTerm}
  * @param logTerm APPEND: term of the entry before the first; votes: term of the candidate's last entry, in their answers term at {@code commit}; APPEND_RESPONSE:
  *     term at {@code index}, or 0 from a release before 0.7.0, and in a rejection term of the hint; READ_INDEX: the sender's term, or 0 from a release that does not send it; HEARTBEAT: term at {@code commit}, or 0 if unknown;
  *     READ_INDEX_RESPONSE: term at {@code index}, or 0 if unknown
  * @param index APPEND: index before the first entry; APPEND_RESPONSE: last index now matched, or the rejected index; votes: candidate's last index; READ_INDEX_RESPONSE: the read index
- * @param commit sender's commit index
+ * @param commit sender's commit index; for a REPAIR_REQUEST, see {@link #requesterTerm}
  * @param wireFlag only for copying a message; see {@link #isRejected} and {@link #isSenderSlow}
  * @param wireHint only for copying a message; see {@link #lastWantedIndex}, {@link #rejectHint}, {@link #isConditionalVote} and {@link #senderSnapshotIndex}
  * @param wireContext only for copying a message; see {@link #readId}, {@link #isTransferElection}, {@link #transferee}, {@link #wantsSnapshot} and {@link #termAtRequestedIndex}
@@ -66,6 +67,12 @@ public record Message(
     return wireHint == 0 ? Long.MAX_VALUE : wireHint;
   }
 
+  /** The term of the sender of a REPAIR_REQUEST, or 0 if it is excluded or older than 0.7.0. Unlike {@code term}, it lets a peer of any term respond. */
+  public long requesterTerm() {
+    require(type == Type.REPAIR_REQUEST);
+    return commit;
+  }
+
   /** The term at {@code index} in the log of the sender of a REPAIR_RESPONSE, or 0 if it is unknown or the sender is older than 0.7.0. */
   public long termAtRequestedIndex() {
     require(type == Type.REPAIR_RESPONSE);
@@ -100,6 +107,15 @@ public record Message(
     if (!hasField) {
       throw new IllegalStateException("a message of the type " + type + " has no such field");
     }
+  }
+
+  public Message withRequesterTerm(long requesterTerm) {
+    require(type == Type.REPAIR_REQUEST);
+    return withCommit(requesterTerm);
+  }
+
+  public Message withTerm(long newTerm) {
+    return new Message(type, from, to, newTerm, logTerm, index, commit, wireFlag, wireHint, wireContext, entries, snapshot);
   }
 
   public Message withCommit(long newCommit) {

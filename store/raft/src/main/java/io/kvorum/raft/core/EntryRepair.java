@@ -98,7 +98,8 @@ final class EntryRepair {
     for (long peer : peers) {
       if (peer != 0 && peer != parts.id) {
         boolean snapshot = peer == snapshotSource && index == asked;
-        parts.outbox.send(parts.outbox.repairRequest(peer, index, parts.log.term(index), snapshot));
+        Message request = parts.outbox.repairRequest(peer, index, parts.log.term(index), snapshot);
+        parts.outbox.send(request.withRequesterTerm(parts.roles.term()));
       }
     }
   }
@@ -123,10 +124,13 @@ final class EntryRepair {
       }
     }
     SnapshotMeta snapshot = parts.snapshots.get();
-    // The response may arrive when this member leads, and has replaced its uncommitted entries.
-    long settled = parts.roles.isLeader() ? log.lastIndex() : log.commit();
+    // A leader of an earlier term may lack what is committed here, so the requester must adopt this
+    // term. It would drop a response of a lower term than its own.
+    boolean namesTerm = m.requesterTerm() != 0 && m.requesterTerm() <= parts.roles.term();
+    // Without a term, the response may still count when the uncommitted entries have been replaced.
+    long settled = namesTerm && parts.roles.isLeader() ? log.lastIndex() : log.commit();
     long term = m.index() <= settled ? log.termIfKnown(m.index()) : 0;
-    parts.outbox.send(
+    Message response =
         parts.outbox.repairResponse(
             m.from(),
             m.index(),
@@ -134,7 +138,8 @@ final class EntryRepair {
             entries,
             log.commit(),
             log.term(log.commit()),
-            snapshot.index()));
+            snapshot.index());
+    parts.outbox.send(namesTerm ? response.withTerm(parts.roles.term()) : response);
     if (entries.isEmpty() && m.wantsSnapshot() && snapshot.index() >= m.index()) {
       parts.outbox.send(parts.outbox.repairSnapshot(m.from(), snapshot));
     }

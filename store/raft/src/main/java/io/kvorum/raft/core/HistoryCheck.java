@@ -149,7 +149,8 @@ final class HistoryCheck {
       long last = next.own.isEmpty() ? next.index : next.own.getLast().index();
       // Without a term, the response has no entries, but still names the leader's term.
       long term = next.own.isEmpty() ? 0 : next.term;
-      parts.outbox.send(parts.outbox.comparisonRequest(asked, next.index, term, last));
+      Message request = parts.outbox.comparisonRequest(asked, next.index, term, last);
+      parts.outbox.send(request.withRequesterTerm(parts.roles.term()));
     }
   }
 

@@ -24,6 +24,7 @@ import java.util.function.Supplier;
  *
  * <ol>
  *   <li>Forwarded requests and their answers (PROPOSE, READ_INDEX, READ_INDEX_RESPONSE, TRANSFER_LEADER) and the messages of {@link EntryRepair} carry term 0 and are valid in any term.
+ *       Only a REPAIR_RESPONSE may name a term; see {@link Message#requesterTerm}.
  *   <li>Higher term: a request for a (pre-)vote is not even answered while a leader is heard, unless that leader asked for the election;
  *       pre-votes never change the term; any other message makes this member a follower of that term.
  *   <li>Lower term: a leader of old is told the present term, so that it steps down; so is a pre-candidate. The rest is ignored.

@@ -342,6 +342,72 @@ class DivergedMemberTest {
     assertThat(member.core.status().commit()).isEqualTo(10);
   }
 
+  @Test
+  void aDeposedLeaderDoesNotStopAMemberThatHasLearnedALaterCommitFromARepair() {
+    Message request = startWithDamagedEntry();
+    // The leader of term 3 lacks entry 11 of term 2, which the leader of term 4 has committed.
+    Peer peer = new Peer(11, new HardState(4, 0, 11));
+    receive(peer.respondTo(request));
+    assertThat(member.applied).isEqualTo(11);
+    receive(message(Type.APPEND, 3, 10, 2, 10, entry(11, 3, "")));
+    receive(comparison(11, 3));
+    assertThat(member.hardState.term()).isEqualTo(4);
+  }
+
+  @Test
+  void aResponseFromAnEarlierLeadershipIsNotCompared() {
+    Message request = startWithDamagedEntry();
+    Message late = new Peer(10, new HardState(2, 0, 10)).lead().respondTo(request);
+    receive(new Outbox(OTHER).append(SELF, 4, 10, 2, 11, List.of(entry(11, 4, "carol"))));
+    receive(new Outbox(OTHER).repairResponse(SELF, 10, 2, List.of(), 0, 0, 0));
+    assertThat(member.applied).isEqualTo(11);
+    receive(message(Type.APPEND, 5, 11, 4, 11));
+    assertThat(receive(late)).isEmpty();
+  }
+
+  /** Another member, with the same log up to some entry. */
+  private final class Peer {
+    private final List<Message> output = new ArrayList<>();
+    private final TestMember peer =
+        new TestMember(RaftConfig.defaults(LEADER), VOTERS, _ -> 0, Rules.RAFT, output::add);
+
+    Peer(long lastIndex, HardState state) {
+      peer.durable.append(
+          LongStream.rangeClosed(1, lastIndex).mapToObj(member.durable::get).toList());
+      peer.hardState = state;
+      peer.start();
+    }
+
+    Peer lead() {
+      long term = peer.hardState.term() + 1;
+      peer.core.parts.election.campaign(false);
+      step(new Outbox(OTHER).voteAnswer(Type.VOTE_RESPONSE, LEADER, term, true, 0, 0));
+      assertThat(peer.core.status().isLeader()).isTrue();
+      return this;
+    }
+
+    Message respondTo(Message request) {
+      step(request);
+      return output.stream().filter(m -> m.type() == Type.REPAIR_RESPONSE).findAny().orElseThrow();
+    }
+
+    private void step(Message message) {
+      peer.core.step(message);
+      while (peer.pump() || peer.sync()) {}
+    }
+  }
+
+  /** Starts in term 3 with an unreadable entry 11 of term 2, and returns the request for it. */
+  private Message startWithDamagedEntry() {
+    member.durable.append(List.of(entry(11, 2, "alice")));
+    member.durable.damaged.add(11L);
+    member.hardState = new HardState(3, 0, 10);
+    member.start();
+    member.core.compareWithLeaders();
+    run();
+    return sent.stream().filter(m -> m.to() == LEADER).findAny().orElseThrow();
+  }
+
   private void startWith(Entry uncommitted) {
     member.durable.append(List.of(uncommitted));
     member.start();
