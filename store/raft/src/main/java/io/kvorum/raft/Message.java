@@ -15,7 +15,7 @@ import java.util.List;
  *     READ_INDEX_RESPONSE: term at {@code index}, or 0 if unknown
  * @param index APPEND: index before the first entry; APPEND_RESPONSE: last index now matched, or the rejected index; votes: candidate's last index; READ_INDEX_RESPONSE: the read index
  * @param commit sender's commit index; for a REPAIR_REQUEST, see {@link #requesterTerm}
- * @param wireFlag only for copying a message; see {@link #isRejected} and {@link #isSenderSlow}
+ * @param wireFlag only for copying a message; see {@link #isRejected}, {@link #isSenderSlow} and {@link #isBeyondLeadersLog}
  * @param wireHint only for copying a message; see {@link #lastWantedIndex}, {@link #rejectHint}, {@link #isConditionalVote} and {@link #senderSnapshotIndex}
  * @param wireContext only for copying a message; see {@link #readId}, {@link #isTransferElection}, {@link #transferee}, {@link #wantsSnapshot} and {@link #termAtRequestedIndex}
  * @param entries APPEND: the entries; PROPOSE: forwarded proposals (term and index 0)
@@ -47,6 +47,17 @@ public record Message(
   public boolean isSenderSlow() {
     require(type == Type.HEARTBEAT_RESPONSE);
     return wireFlag;
+  }
+
+  /** Whether the sender of a REPAIR_RESPONSE leads {@code term}, and its log ends before {@code index}. */
+  public boolean isBeyondLeadersLog() {
+    require(type == Type.REPAIR_RESPONSE);
+    return wireFlag;
+  }
+
+  public Message asBeyondLeadersLog() {
+    require(type == Type.REPAIR_RESPONSE);
+    return new Message(type, from, to, term, logTerm, index, commit, true, wireHint, wireContext, entries, snapshot);
   }
 
   /** Where the leader should try next after a rejected APPEND (thesis' term-skipping hint). */

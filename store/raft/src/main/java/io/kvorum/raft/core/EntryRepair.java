@@ -139,6 +139,9 @@ final class EntryRepair {
             log.commit(),
             log.term(log.commit()),
             snapshot.index());
+    if (namesTerm && parts.roles.isLeader() && m.index() > log.lastIndex()) {
+      response = response.asBeyondLeadersLog();
+    }
     parts.outbox.send(namesTerm ? response.withTerm(parts.roles.term()) : response);
     if (entries.isEmpty() && m.wantsSnapshot() && snapshot.index() >= m.index()) {
       parts.outbox.send(parts.outbox.repairSnapshot(m.from(), snapshot));

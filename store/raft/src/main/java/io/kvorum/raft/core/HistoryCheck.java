@@ -15,7 +15,8 @@ import java.util.List;
  *   <li>The member asks the leader for its own last committed entry and those after it, with the
  *       request of {@link EntryRepair}. Meanwhile it takes no entries, commits nothing by
  *       heartbeats and gets no read index.
- *   <li>It stops if the leader has another term there, or other content under the same term.
+ *   <li>It stops if the leader has another term there, or other content under the same term. It
+ *       also stops if the leader's log ends before a committed entry of the leader's own term.
  *   <li>The empty entries of elections are alike in all histories. If the last committed entry is
  *       one of them, the member then asks for the last write that it has applied.
  *   <li>It goes on after any other response, also if the leader has cut those entries. Releases
@@ -158,6 +159,12 @@ final class HistoryCheck {
     Question question = isPending() ? questions.get(answered) : null;
     if (question == null || m.from() != parts.roles.leader() || m.index() != question.index) {
       return;
+    }
+    // This leader will write that index and term again, and no later message would differ.
+    if (m.isBeyondLeadersLog() && m.term() == question.term) {
+      throw parts.log.diverged(
+          "it has committed entry %d, but the leader has committed only entry %d"
+              .formatted(question.index, m.commit()));
     }
     long term = m.termAtRequestedIndex();
     if (term != 0 && term != question.term) {

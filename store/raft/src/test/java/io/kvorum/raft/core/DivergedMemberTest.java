@@ -365,6 +365,20 @@ class DivergedMemberTest {
     assertThat(receive(late)).isEmpty();
   }
 
+  @Test
+  void aLeaderThatUsesATermAgainIsFoundAlthoughItsLogGrowsAfterTheComparison() {
+    member.core.compareWithLeaders();
+    Message request = receive(message(Type.APPEND, 2, 4, 1, 4)).getFirst();
+    Message response = new Peer(4, new HardState(1, 0, 4)).lead().respondTo(request);
+    assertThatThrownBy(
+            () -> {
+              receive(response);
+              receive(message(Type.APPEND, 2, 10, 2, 11, entry(11, 2, "bob")));
+              assertThat(sent).noneMatch(m -> m.type() == Type.APPEND_RESPONSE);
+            })
+        .hasMessageContaining("committed entry 10, but the leader has committed only entry 4");
+  }
+
   /** Another member, with the same log up to some entry. */
   private final class Peer {
     private final List<Message> output = new ArrayList<>();
