@@ -17,6 +17,8 @@ import java.util.function.BinaryOperator;
  *   <li>A majority said yes: it raises its term, votes for itself and asks for votes. Its disk and those of the voters work in parallel.
  *   <li>A majority voted, and its own vote is durable: it leads. Votes count until the term ends or has a leader, however late they come.
  *   <li>A majority refused: it follows again and waits for another timeout.
+ *   <li>After a restart, the members may run on volume snapshots of different moments. Until it has had a leader, a pre-candidate therefore waits a third of
+ *       an election timeout for the remaining voters. It gives way to one whose committed entries reach beyond its own log, at most {@value #CONCESSIONS_MAX} times.
  * </ol>
  *
  * Requests are answered thus:
@@ -43,15 +45,25 @@ final class Election {
     GRANTED
   }
 
+  /** The voter that is ahead may be unable to win. */
+  private static final int CONCESSIONS_MAX = 5;
+
   private final Parts parts;
   private final Map<Long, Answer> preVotes = new HashMap<>();
   /** Empty unless this member has campaigned in this term since its start, and can still win. */
   private final Map<Long, Answer> votes = new HashMap<>();
   /** The leader wants this member to lead. */
   private boolean summoned;
+  /** How often this member still gives way to a voter that is ahead. It is 0 once there has been a leader. */
+  private int concessionsLeft;
 
   Election(Parts parts) {
     this.parts = parts;
+  }
+
+  /** Lets the voter with the latest committed entries win the first election after a restart. */
+  void preferLatestVoter() {
+    concessionsLeft = parts.log.commit() > 0 ? CONCESSIONS_MAX : 0;
   }
 
   boolean mayCampaign() {
@@ -78,6 +90,8 @@ final class Election {
       parts.roles.electionElapsed = 0;
     } else if (parts.roles.electionTimedOut() && mayCampaign()) {
       leaderLost();
+    } else if (parts.roles.role() == Role.PRE_CANDIDATE && concessionsLeft > 0) {
+      decidePreVote();
     }
   }
 
@@ -146,6 +160,7 @@ final class Election {
   /** Term, role or leader changed. */
   void roleChanged() {
     summoned = false;
+    concessionsLeft = parts.roles.leader() == 0 ? concessionsLeft : 0;
     if (parts.roles.leader() != 0 || parts.roles.vote() != parts.id) {
       votes.clear();
     }
@@ -211,8 +226,26 @@ final class Election {
     if (parts.roles.role() != Role.PRE_CANDIDATE || (!m.isRejected() && m.term() != parts.roles.term() + 1)) {
       return;
     }
+    if (concessionsLeft > 0 && isAhead(m)) {
+      concessionsLeft--;
+      parts.roles.becomeFollower(parts.roles.term(), 0);
+      return;
+    }
     // A repeated request may turn a refusal into a grant.
     preVotes.merge(m.from(), answerOf(m), BinaryOperator.maxBy(Answer::compareTo));
+    decidePreVote();
+  }
+
+  /** Without a rollback, this member could not win against such a voter anyway. */
+  private boolean isAhead(Message response) {
+    return response.commit() > parts.log.lastIndex() && response.logTerm() >= parts.log.lastTerm();
+  }
+
+  private void decidePreVote() {
+    boolean allResponded = preVotes.keySet().containsAll(parts.memberships.current().voters());
+    if (concessionsLeft > 0 && !allResponded && parts.roles.electionElapsed < parts.config.electionTicks() / 3) {
+      return;
+    }
     switch (count(preVotes)) {
       case WON -> {
         if (mayCampaign()) {

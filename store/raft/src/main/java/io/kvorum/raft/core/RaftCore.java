@@ -238,8 +238,9 @@ public final class RaftCore {
     parts.proposing.guard = guard;
   }
 
-  /** Makes this member compare the end of its log with each new leader; see {@link HistoryCheck}. It is called before the first tick. */
+  /** Makes this member compare the end of its log with its first voters and each new leader; see {@link Election} and {@link HistoryCheck}. It is called before the first tick. */
   public void compareWithLeaders() {
+    parts.election.preferLatestVoter();
     parts.historyCheck.begin();
   }
 

@@ -48,6 +48,74 @@ class RestoredMajorityTest {
 
   @Test
   void aMemberThatIsAheadOfTheNewLeaderStopsInsteadOfDiverging() {
+    restoreWithTheFirstMemberAhead();
+
+    cluster.elect(2, List.of(3L));
+
+    assertThatThrownBy(() -> pass(3))
+        .hasMessageStartingWith(
+            "data is damaged; replace this member: it has committed entry 2 of term 1");
+  }
+
+  @Test
+  void theMemberThatIsAheadLeadsAlthoughAnotherCampaignsFirstAndHearsFromItLast() {
+    restoreWithTheFirstMemberAhead();
+    IDS.forEach(id -> cluster.node(id).core.compareWithLeaders());
+
+    tick(2, 10);
+    for (int round = 0; round < 2; round++) {
+      cluster.move(2, 3, true);
+      cluster.run(3);
+      cluster.move(3, 2, true);
+      tick(2, 1);
+    }
+    cluster.stabilize();
+    pass(13);
+
+    assertThat(cluster.node(1).core.status().isLeader()).isTrue();
+    assertThat(IDS).allMatch(id -> cluster.node(id).durable.get(2).data().length == 1);
+  }
+
+  @Test
+  void aMemberThatIsAheadAndNeverCampaignsDelaysOnlyFiveElections() {
+    restoreWithTheFirstMemberAhead();
+    cluster.node(2).core.compareWithLeaders();
+
+    for (int election = 1; election <= 6; election++) {
+      tick(2, 10);
+      assertThat(cluster.node(2).core.status().isLeader()).isFalse();
+      if (election <= 5) {
+        cluster.stabilize();
+      }
+    }
+
+    cluster.isolate(List.of(1L));
+    cluster.stabilize();
+    assertThat(cluster.node(2).core.status().isLeader()).isTrue();
+  }
+
+  @Test
+  void aVoterThatIsDownDelaysTheFirstElectionByAThirdOfATimeout() {
+    restoreWithTheFirstMemberAhead();
+    cluster.node(2).core.compareWithLeaders();
+    cluster.isolate(List.of(1L));
+
+    tick(2, 10);
+    cluster.stabilize();
+    tick(2, 3);
+    cluster.stabilize();
+
+    assertThat(cluster.node(2).core.status().isLeader()).isTrue();
+  }
+
+  private void tick(long id, int ticks) {
+    for (int i = 0; i < ticks; i++) {
+      cluster.node(id).core.tick();
+      cluster.run(id);
+    }
+  }
+
+  private void restoreWithTheFirstMemberAhead() {
     Membership voters = new Membership(new TreeSet<>(IDS), new TreeSet<>());
     IDS.forEach(id -> cluster.add(id, voters, 16, 200));
     cluster.elect(1, List.of(2L, 3L));
@@ -63,11 +131,5 @@ class RestoredMajorityTest {
       member.hardState = id == 1 ? new HardState(1, 1, member.durable.lastIndex()) : earlyState;
       cluster.restart(id);
     }
-
-    cluster.elect(2, List.of(3L));
-
-    assertThatThrownBy(() -> pass(3))
-        .hasMessageStartingWith(
-            "data is damaged; replace this member: it has committed entry 2 of term 1");
   }
 }

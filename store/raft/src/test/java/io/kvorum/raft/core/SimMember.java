@@ -20,6 +20,8 @@ class SimMember extends TestMember {
   DivergedLogException divergence;
   boolean lostData;
   boolean comparesWithLeaders = true;
+  /** Without this delay of the first election, restarted members meet in many more elections. */
+  boolean prefersLatestVoter = true;
   /** The leaders up to this term may have counted acknowledgements from before this member's rollback. */
   long rolledBackInTerm;
   long seenCommitTerm;
@@ -76,8 +78,10 @@ class SimMember extends TestMember {
 
   void restart() {
     recover();
-    if (comparesWithLeaders) {
+    if (comparesWithLeaders && prefersLatestVoter) {
       core.compareWithLeaders();
+    } else if (comparesWithLeaders) {
+      core.parts.historyCheck.begin();
     }
     if (divergence != null) {
       core.exclude(divergence, () -> {

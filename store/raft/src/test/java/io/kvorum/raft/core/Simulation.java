@@ -60,6 +60,7 @@ final class Simulation {
   final SimRollback rollback;
   private final SimSizes sizes;
   private long rollbackAtEvent = -1;
+  private boolean drawsRollback;
   private boolean churns = true;
   private boolean supervises = true;
   private final SimNetwork network;
@@ -116,6 +117,7 @@ final class Simulation {
 
   /** Adds one {@link SimRollback} to this run. Half of such runs keep their members, so that it can be undone. */
   Simulation withRollback() {
+    drawsRollback = true;
     rollbackAtEvent = random.nextLong(maxEvents / 10, maxEvents / 2);
     churns = random.nextBoolean();
     return this;
@@ -471,6 +473,7 @@ final class Simulation {
     }
     member.pausedUntil = 0;
     member.comparesWithLeaders = rollback.remembers;
+    member.prefersLatestVoter = drawsRollback;
     member.restart();
     long incarnation = member.incarnation;
     after(random.nextInt((int) TICK), () -> tick(member, incarnation));
