@@ -27,9 +27,19 @@ record ConfigText(String text, FileIdentity identity) {
     // A cut can only remove options or shorten their values, and it takes the last line with it.
     long lost = changes.stream().filter(c -> c.before().startsWith(c.after())).count();
     String lastKey = before.lines().isEmpty() ? "" : key(before.lines().getLast());
-    boolean endsEarly = before.text.startsWith(text) || count(lastKey) < before.count(lastKey);
+    String newLastKey = key(lines().getLast());
+    boolean isPrefix = before.text.startsWith(text);
+    boolean endsInLine =
+        content.getLast().endsWith(":")
+            || (isPrefix && !text.endsWith("\n") && !before.text.startsWith("\n", text.length()));
+    boolean endsEarly =
+        isPrefix
+            || endsInLine
+            || count(lastKey) < before.count(lastKey)
+            || (!newLastKey.equals(lastKey) && before.count(newLastKey) > 0);
     // A new file may be whole, or an editor may still write it. Kubernetes links to a finished one.
-    long lostMax = identity.equals(before.identity) || lastKey.equals(END_MARKER) ? 0 : 1;
+    long lostMax =
+        endsInLine || identity.equals(before.identity) || lastKey.equals(END_MARKER) ? 0 : 1;
     return lost > lostMax && endsEarly && identity.realPath().equals(before.identity.realPath())
         ? Optional.of("its former end is missing")
         : Optional.empty();

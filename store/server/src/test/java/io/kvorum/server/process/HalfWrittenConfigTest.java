@@ -75,6 +75,27 @@ class HalfWrittenConfigTest {
         .hasMessageContaining("no line break");
   }
 
+  @Test
+  void aReplacementThatIsCutWithinALastLineWithoutALineBreakIsRefused() throws IOException {
+    start(WHOLE.strip());
+    assertThatThrownBy(() -> replace(HEAD + "quota-backend-bytes: 85899345"))
+        .hasMessageContaining("its former end is missing");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {HEAD + "quota-backend-bytes:\n", "quota-backend-bytes: 1\nname: a\n"})
+  void aFileThatLosesAnOptionMustEndAsBefore(String cut) throws IOException {
+    start(WHOLE);
+    assertThatThrownBy(() -> rewrite(cut)).hasMessageContaining("its former end is missing");
+  }
+
+  @Test
+  void oneEditCanRemoveAnOptionAndAppendAnother() throws IOException {
+    start(WHOLE);
+    assertThat(rewrite("name: a\n" + QUOTA + "max-txn-ops: 64\n"))
+        .containsExactlyInAnyOrder("max-learners=", "max-txn-ops=64");
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {HEAD + "# " + QUOTA, HEAD + "...\n", "{name: a, max-learners: 2}"})
   void theLastOptionCanBeRemovedInPlace(String text) throws IOException {
