@@ -186,7 +186,7 @@ final class Election {
           case GRANTED -> m.term();
           // The candidate adopts a later term from any refusal, and drops one of an earlier term.
           case CONDITIONAL -> m.term() - 1;
-          case REFUSED -> parts.roles.term();
+          case REFUSED -> upToDate ? parts.roles.term() : Math.max(parts.roles.term(), m.term() - 1);
         };
     parts.outbox.send(answer(Message.Type.PRE_VOTE_RESPONSE, m.from(), term, answer));
   }
@@ -238,7 +238,7 @@ final class Election {
 
   /** Without a rollback, this member could not win against such a voter anyway. */
   private boolean isAhead(Message response) {
-    return response.commit() > parts.log.lastIndex() && response.logTerm() >= parts.log.lastTerm();
+    return response.logTerm() > parts.log.lastTerm() || (response.logTerm() == parts.log.lastTerm() && response.commit() > parts.log.lastIndex());
   }
 
   private void decidePreVote() {

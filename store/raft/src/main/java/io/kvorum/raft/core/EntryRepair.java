@@ -139,7 +139,9 @@ final class EntryRepair {
             log.commit(),
             log.term(log.commit()),
             snapshot.index());
-    if (namesTerm && parts.roles.isLeader() && m.index() > log.lastIndex()) {
+    // Only a comparison names a committed entry. The leader may still write any other index.
+    boolean compares = m.lastWantedIndex() != Long.MAX_VALUE;
+    if (compares && namesTerm && parts.roles.isLeader() && m.index() > log.lastIndex()) {
       response = response.asBeyondLeadersLog();
     }
     parts.outbox.send(namesTerm ? response.withTerm(parts.roles.term()) : response);

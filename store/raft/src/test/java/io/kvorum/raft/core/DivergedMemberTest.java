@@ -379,6 +379,14 @@ class DivergedMemberTest {
         .hasMessageContaining("committed entry 10, but the leader has committed only entry 4");
   }
 
+  @Test
+  void aLateResponseAboutAnUncommittedEntryStopsNoMember() {
+    Message request = startWithDamagedEntry();
+    Message response = new Peer(9, new HardState(3, 0, 9)).lead().respondTo(request);
+    assertThat(response.term()).isEqualTo(4);
+    assertThat(response.isBeyondLeadersLog()).isFalse();
+  }
+
   /** Another member, with the same log up to some entry. */
   private final class Peer {
     private final List<Message> output = new ArrayList<>();

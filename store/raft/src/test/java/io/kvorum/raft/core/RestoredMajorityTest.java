@@ -3,6 +3,8 @@ package io.kvorum.raft.core;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.raft.Entry;
+import io.kvorum.raft.EntryType;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.Membership;
 import java.util.List;
@@ -74,6 +76,42 @@ class RestoredMajorityTest {
 
     assertThat(cluster.node(1).core.status().isLeader()).isTrue();
     assertThat(IDS).allMatch(id -> cluster.node(id).durable.get(2).data().length == 1);
+  }
+
+  @Test
+  void theMemberThatIsAheadIsHeardAlthoughTheOthersHaveALaterTerm() {
+    restoreWithTheFirstMemberAhead();
+    for (long id : List.of(2L, 3L)) {
+      cluster.node(id).hardState = new HardState(2, id, 1);
+      cluster.restart(id);
+    }
+    assertThatTheSecondMemberGivesWay();
+  }
+
+  @Test
+  void aLongerLogGivesWayToACommittedEntryOfALaterTerm() {
+    restoreWithTheFirstMemberAhead();
+    cluster.node(1).durable = cluster.node(2).durable.copy();
+    cluster.node(1).durable.append(List.of(entry(2, 2)));
+    cluster.node(2).durable.append(List.of(entry(1, 2), entry(1, 3)));
+    for (long id : IDS) {
+      cluster.node(id).hardState = new HardState(2, 1, id == 1 ? 2 : 1);
+      cluster.restart(id);
+    }
+    assertThatTheSecondMemberGivesWay();
+  }
+
+  private static Entry entry(long term, long index) {
+    return new Entry(term, index, EntryType.NORMAL, 1, new byte[] {1});
+  }
+
+  private void assertThatTheSecondMemberGivesWay() {
+    cluster.node(2).core.compareWithLeaders();
+    tick(2, 10);
+    cluster.stabilize();
+    tick(2, 3);
+    cluster.stabilize();
+    assertThat(cluster.node(2).core.status().isLeader()).isFalse();
   }
 
   @Test
