@@ -55,6 +55,8 @@ public final class Injection {
   private static final int RECORDED_WARNINGS_MAX = 16;
   private static final int WARNING_BYTES_MAX = 512;
 
+  private static final Quantity MIN_JVM_MEMORY = new Quantity("128Mi");
+
   private final Pod pod;
   private final String namespace;
   private final Wish wish;
@@ -134,6 +136,9 @@ public final class Injection {
   }
 
   private Outcome inject(KvorumCluster cluster, Workload workload, Optional<RegisteredPort> port, InjectionContext facts, Defaults defaults) {
+    if (wish.resources().getLimits().getOrDefault("memory", MIN_JVM_MEMORY).compareTo(MIN_JVM_MEMORY) < 0 && !Images.hasNativeAgents(cluster, defaults)) {
+      return new Outcome.Refused(List.of(Annotations.RESOURCES + " must allow at least " + MIN_JVM_MEMORY + " of memory, because an agent on the JVM cannot start with less"));
+    }
     AgentVersion version = new AgentVersion(cluster.acceptedVersion());
     List<String> registration = port.map(one -> RegistrationArguments.of(pod, wish, one, version, warnings::add)).orElse(List.of());
     AgentDns dns = AgentDns.of(spec(), wish, version, facts.clusterDns(), warnings::add);

@@ -32,6 +32,7 @@ class RolloutsTest implements InjectionContext {
   private final List<Pod> pods = new ArrayList<>();
   private Optional<HasMetadata> controller = Optional.empty();
   private boolean clusterExists = true;
+  private String clusterSpec = "";
 
   @ParameterizedTest(name = "beside {0}: {1}")
   @CsvSource({
@@ -108,6 +109,7 @@ class RolloutsTest implements InjectionContext {
         "agent-resources: memory=lots",
         "agent-resources: memory=512",
         "agent-resources: memory=16Mi",
+        "agent-resources: memory=96Mi",
         "agent-resources: cpu=100",
         "dns: perhaps",
         "dns-fallback: 'true'",
@@ -203,6 +205,14 @@ class RolloutsTest implements InjectionContext {
   }
 
   @Test
+  void aNativeAgentMayHaveLessMemoryThanAJvm() {
+    clusterSpec = "  image: {repository: kvorum/kvorum-native}\n";
+    pods.add(pod("web-old agent"));
+    String small = GOOD + ", annotations: {kvorum.io/agent-resources: memory=64Mi}";
+    assertThat(check("StatefulSet", "", GOOD, small)).isEqualTo(new TemplateCheck(true, List.of()));
+  }
+
+  @Test
   void whoeverAppliesAWorkloadSeesTheWarningsOfItsPods() {
     HasMetadata workload =
         workload("DaemonSet", "", GOOD + ", annotations: {kvorum.io/regster: a}");
@@ -267,7 +277,7 @@ class RolloutsTest implements InjectionContext {
 
   @Override
   public Optional<KvorumCluster> cluster(ClusterRef asked) {
-    return Optional.of(Pods.cluster(""))
+    return Optional.of(Pods.cluster(clusterSpec))
         .filter(_ -> clusterExists && asked.equals(new ClusterRef("shop", "kv")));
   }
 
