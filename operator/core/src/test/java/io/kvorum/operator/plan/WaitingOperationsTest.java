@@ -2,6 +2,7 @@ package io.kvorum.operator.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.KvorumOperationStatus;
 import io.kvorum.operator.observe.Observation.Certificates;
@@ -96,5 +97,26 @@ class WaitingOperationsTest {
         .isEqualTo(KvorumOperationStatus.Phase.PENDING);
     scene.spec("paused", false).spec("hibernated", true);
     assertThat(statuses().get("recover").message()).contains("hibernated");
+  }
+
+  @Test
+  void aQuorumRecoveryFromBeforeTheOutageIsRejectedAlthoughNoOperatorRanThen() {
+    scene.operation("recover", Map.of("recoverQuorum", Map.of("acknowledgeDataLoss", true)));
+    scene.operations.getLast().getMetadata().setCreationTimestamp(secondsAgo(3600));
+    scene.dead(1, "").dead(2, "").listKnown = false;
+    assertThat(statuses().get("recover").phase()).isEqualTo(KvorumOperationStatus.Phase.REJECTED);
+    assertThat(statuses().get("recover").message()).contains("before the operator saw");
+
+    scene.conditions =
+        List.of(
+            new Condition(
+                "QuorumAvailable", Condition.Status.FALSE, "NoLeader", "", secondsAgo(3590), 1L));
+    assertThat(statuses().get("recover").phase())
+        .as("requested in this outage, and paused since")
+        .isEqualTo(KvorumOperationStatus.Phase.RUNNING);
+  }
+
+  private static String secondsAgo(int seconds) {
+    return Scene.NOW.minusSeconds(seconds).toString();
   }
 }

@@ -22,9 +22,11 @@ import io.kvorum.operator.plan.Steps;
 import io.kvorum.operator.plan.procedure.Aftermath;
 import io.kvorum.operator.plan.procedure.RecoverQuorum;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Rung 4: quorum is not available. Nothing but missing pods on their own claims; those are also what wakes a hibernated cluster. A pod that
@@ -34,6 +36,8 @@ import java.util.Optional;
  */
 public final class QuorumLoss implements Rung {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
+  /** A person may request a recovery this long before the operator has seen the loss. */
+  private static final Duration DETECTION = Duration.ofSeconds(30);
 
   /** How lasting it is. */
   public enum Kind {
@@ -70,6 +74,7 @@ public final class QuorumLoss implements Rung {
     if (draft.memory().quorumLostSince().isEmpty()) {
       draft.memory().quorumLostSince(Api.time(situation.at()));
     }
+    rejectEarlierRecoveries(situation, draft);
     if (recover(situation, draft)) {
       return true;
     }
@@ -169,16 +174,32 @@ public final class QuorumLoss implements Rung {
     if (!situation.quorumAvailable() && !situation.hibernating()) {
       return;
     }
-    situation.observation().operations().stream()
-        .filter(operation -> operation.getSpec().recoverQuorum() != null && Operations.phase(operation) == KvorumOperationStatus.Phase.PENDING)
-        .filter(operation -> !draft.concerns(operation))
+    pendingRecoveries(situation, draft)
         .forEach(operation -> draft.operation(
             operation, KvorumOperationStatus.Phase.REJECTED, "", situation.hibernating() ? "the cluster is hibernated, so wake it first" : Operations.NOTHING_TO_RECOVER));
+  }
+
+  /** Nobody has rejected a needless recovery that was requested while no operator ran. */
+  private static void rejectEarlierRecoveries(Situation situation, Draft draft) {
+    Instant noted = Api.time(draft.memory().quorumLostSince()).orElseThrow();
+    // A paused cluster has only the condition.
+    Instant lost = situation.status().condition("QuorumAvailable").filter(quorum -> quorum.status() != Condition.Status.TRUE)
+        .flatMap(quorum -> Api.time(quorum.lastTransitionTime())).filter(noted::isAfter).orElse(noted);
+    pendingRecoveries(situation, draft)
+        .filter(operation -> Optional.ofNullable(operation.getMetadata().getCreationTimestamp()).flatMap(Api::time).filter(lost.minus(DETECTION)::isAfter).isPresent())
+        .forEach(operation -> draft.operation(operation, KvorumOperationStatus.Phase.REJECTED, "",
+            "it was requested before the operator saw this outage at " + Api.time(lost) + "; if the quorum is lost for good, request it again under a new name"));
+  }
+
+  private static Stream<KvorumOperation> pendingRecoveries(Situation situation, Draft draft) {
+    return situation.observation().operations().stream()
+        .filter(operation -> operation.getSpec().recoverQuorum() != null && Operations.phase(operation) == KvorumOperationStatus.Phase.PENDING && !draft.concerns(operation));
   }
 
   static boolean recover(Situation situation, Draft draft) {
     Optional<KvorumOperation> wanted = situation.observation().operations().stream()
         .filter(operation -> operation.getSpec().recoverQuorum() != null && !Operations.phase(operation).isFinal() && !Aftermath.of(situation, operation))
+        .filter(operation -> !draft.concerns(operation))
         .findFirst();
     if (wanted.isEmpty()) {
       return Operations.restoreInPlace(situation, draft);
