@@ -115,7 +115,7 @@ public final class OperationAdmission implements Reconciler<KvorumOperation> {
                 Optional.of(RestoredOperations.MESSAGE)
                     .filter(_ -> RestoredOperations.isRestored(operation)))
         .map(why -> new Verdict(Phase.REJECTED, why))
-        .or(() -> cluster.flatMap(one -> records.history(one).verdict(operation)));
+        .or(() -> cluster.flatMap(one -> records.verdict(one, operation)));
   }
 
   private Duration end(

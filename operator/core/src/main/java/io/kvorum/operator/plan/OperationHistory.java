@@ -2,11 +2,14 @@ package io.kvorum.operator.plan;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.kvorum.operator.backup.Provenance;
 import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationSpec;
 import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
+import io.kvorum.operator.crd.StorageSpec;
 import io.kvorum.operator.desired.KubernetesJson;
 import io.kvorum.operator.desired.ServerOptions;
 import io.kvorum.operator.observe.Authorship;
@@ -17,15 +20,20 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The operations that a cluster has begun or rejected. One that is created again with the same name
  * and task is a repetition, and does not run. Pure.
  */
 public final class OperationHistory {
-  /** Beyond this many entries, the oldest are dropped, first those without a manifest. */
+  /**
+   * Beyond this many entries, the oldest are dropped: first those without a manifest, and last
+   * those that replace data.
+   */
   static final int CAPACITY = 500;
 
   /** Stands for the task of a recovery of which an earlier release has kept only the name. */
@@ -41,10 +49,11 @@ public final class OperationHistory {
   /** The final status of an operation that must not run. */
   public record Verdict(Phase phase, String message) {}
 
-  private record Entry(String created, Phase phase, boolean applied, String task, String uid) {
+  private record Entry(
+      String created, Phase phase, boolean applied, String task, String uid, boolean replacesData) {
     private static final Pattern TEXT =
         Pattern.compile(
-            "(\\S+) (RUNNING|SUCCEEDED|FAILED|REJECTED) (applied|created) (\\S+) (\\S+)");
+            "(\\S+) (RUNNING|SUCCEEDED|FAILED|REJECTED) (applied|created) (\\S+) (\\S+)( data)?");
 
     static Optional<Entry> parse(String text) {
       return Optional.of(TEXT.matcher(text))
@@ -56,15 +65,20 @@ public final class OperationHistory {
                       Phase.valueOf(parts.group(2)),
                       parts.group(3).equals("applied"),
                       parts.group(4),
-                      parts.group(5)));
+                      parts.group(5),
+                      parts.group(6) != null));
     }
 
     String text() {
-      return String.join(" ", created, phase.name(), applied ? "applied" : "created", task, uid);
+      return String.join(" ", created, phase.name(), applied ? "applied" : "created", task, uid)
+          + (replacesData ? " data" : "");
     }
   }
 
-  /** Reads the stored entries, whose keys are the operations' names. It skips damaged ones. */
+  /**
+   * Reads the stored entries, and skips damaged ones. An entry's key is its operation's name until
+   * another task takes that name.
+   */
   public OperationHistory(KvorumCluster cluster, Map<String, String> stored) {
     this.cluster = cluster;
     this.stored = Map.copyOf(stored);
@@ -72,7 +86,8 @@ public final class OperationHistory {
     String recovered = cluster.known().memory().recovered();
     if (!recovered.isEmpty()) {
       String created = cluster.getMetadata().getCreationTimestamp();
-      entries.putIfAbsent(recovered, new Entry(created, Phase.SUCCEEDED, true, ANY_TASK, "-"));
+      entries.putIfAbsent(
+          recovered, new Entry(created, Phase.SUCCEEDED, true, ANY_TASK, "-", true));
     }
   }
 
@@ -85,8 +100,13 @@ public final class OperationHistory {
         && !Authorship.isDeployed(operation);
   }
 
-  /** Returns how a pending operation ends without running, or nothing if it may run. */
-  public Optional<Verdict> verdict(KvorumOperation operation) {
+  /**
+   * Returns how a pending operation ends without running, or nothing if it may run.
+   *
+   * @param backups finds a KvorumBackup by its name
+   */
+  public Optional<Verdict> verdict(
+      KvorumOperation operation, Function<String, Optional<KvorumBackup>> backups) {
     if (replacesData(operation)
         && !createdAt(operation).isAfter(createdAt(cluster).plus(TOGETHER))) {
       return Optional.of(
@@ -96,7 +116,29 @@ public final class OperationHistory {
                   + " earlier one; to run it, give it a new name, and to start a cluster from a"
                   + " backup, set bootstrap.recovery"));
     }
-    return earlier(operation).map(entry -> repetition(entry, Authorship.isApplied(operation)));
+    return earlier(operation)
+        .map(entry -> repetition(entry, Authorship.isApplied(operation)))
+        .or(() -> restoreForAnEarlierCluster(operation, backups));
+  }
+
+  /** The history is lost with its namespace, so nothing tells whether such a restore has run. */
+  private Optional<Verdict> restoreForAnEarlierCluster(
+      KvorumOperation operation, Function<String, Optional<KvorumBackup>> backups) {
+    return Optional.ofNullable(operation.getSpec().restoreInPlace())
+        .filter(_ -> Authorship.isDeployed(operation))
+        .flatMap(restore -> backups.apply(restore.backupRef()))
+        .filter(backup -> backup.known().usable())
+        .filter(backup -> Provenance.restorablePoint(backup).isBefore(createdAt(cluster)))
+        .map(
+            _ ->
+                new Verdict(
+                    Phase.REJECTED,
+                    ("its backup is older than this KvorumCluster, so it may have run on an earlier"
+                            + " one; remove it from Git, and to restore that backup, run kubectl"
+                            + " kvorum restore %s %s --acknowledge-data-loss")
+                        .formatted(
+                            operation.getSpec().clusterRef(),
+                            operation.getSpec().restoreInPlace().backupRef())));
   }
 
   /**
@@ -141,6 +183,9 @@ public final class OperationHistory {
             .filter(entry -> !entry.task().equals(ANY_TASK) || phase == Phase.REJECTED)
             .isPresent();
     if (!repeated && !isRepeatable(operation)) {
+      Optional.ofNullable(entries.get(name))
+          .filter(old -> !isSameTask(old, operation))
+          .ifPresent(old -> next.put(formerKey(name, old.task()), old));
       next.put(
           name,
           new Entry(
@@ -148,7 +193,8 @@ public final class OperationHistory {
               phase,
               Authorship.isApplied(operation),
               task(operation),
-              operation.getMetadata().getUid()));
+              operation.getMetadata().getUid(),
+              replacesData(operation)));
     }
     Map<String, String> patch = new HashMap<>();
     stored.keySet().forEach(key -> patch.put(key, null));
@@ -156,6 +202,7 @@ public final class OperationHistory {
         .sorted(
             Comparator.comparing((String key) -> key.equals(name))
                 .thenComparing(key -> next.get(key).applied())
+                .thenComparing(key -> next.get(key).replacesData())
                 .thenComparing(key -> next.get(key).created())
                 .reversed())
         .limit(CAPACITY)
@@ -165,18 +212,36 @@ public final class OperationHistory {
   }
 
   private Optional<Entry> earlier(KvorumOperation operation) {
-    return Optional.ofNullable(entries.get(operation.getMetadata().getName()))
-        .filter(entry -> !isRepeatable(operation))
-        .filter(entry -> !entry.uid().equals(operation.getMetadata().getUid()))
-        .filter(
-            entry ->
-                entry.task().equals(ANY_TASK)
-                    ? replacesData(operation)
-                    : entry.task().equals(task(operation)));
+    String name = operation.getMetadata().getName();
+    return Stream.of(name, formerKey(name, task(operation)), formerKey(name, ANY_TASK))
+        .map(entries::get)
+        .filter(entry -> entry != null && !isRepeatable(operation) && isSameTask(entry, operation))
+        .findFirst()
+        .filter(entry -> !entry.uid().equals(operation.getMetadata().getUid()));
+  }
+
+  private static boolean isSameTask(Entry entry, KvorumOperation operation) {
+    return entry.task().equals(ANY_TASK)
+        ? replacesData(operation)
+        : entry.task().equals(task(operation));
+  }
+
+  /** No name has an underscore, and a ConfigMap's key may have 253 characters. */
+  private static String formerKey(String name, String task) {
+    return name.substring(0, Math.min(name.length(), 200))
+        + "_"
+        + ServerOptions.sha256(name + " " + task).substring(0, 16);
+  }
+
+  /** Whether a history with this operation must stay for a later cluster on the same PVCs. */
+  public boolean outlivesCluster(KvorumOperation operation) {
+    return replacesData(operation)
+        || (Authorship.isApplied(operation)
+            && cluster.getSpec().storage().retention().whenDeleted() == StorageSpec.Policy.RETAIN);
   }
 
   /** Whether the operation can discard writes. */
-  public static boolean replacesData(KvorumOperation operation) {
+  private static boolean replacesData(KvorumOperation operation) {
     return operation.getSpec().restoreInPlace() != null
         || operation.getSpec().recoverQuorum() != null;
   }

@@ -3,6 +3,7 @@ package io.kvorum.operator.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
@@ -23,6 +24,7 @@ class OperationHistoryTest {
   private static final String CREATE = "{manager: kubectl-create, operation: Update}";
 
   private final Map<String, String> stored = new HashMap<>();
+  private final Map<String, KvorumBackup> backups = new HashMap<>();
   private Instant now = Instant.parse("2026-01-01T00:00:00Z");
   private KvorumCluster cluster = cluster("");
 
@@ -53,8 +55,17 @@ class OperationHistoryTest {
     return operation;
   }
 
+  private Optional<Verdict> verdict(KvorumOperation operation) {
+    return history().verdict(operation, name -> Optional.ofNullable(backups.get(name)));
+  }
+
+  private void takeBackup(String name) {
+    String yaml = "status: {phase: Completed, startedAt: '%s', artefact: {id: %s}}";
+    backups.put(name, Serialization.unmarshal(yaml.formatted(now, name), KvorumBackup.class));
+  }
+
   private Optional<Phase> verdict(String name, String task, String manager) {
-    return history().verdict(operation(name, task, manager)).map(Verdict::phase);
+    return verdict(operation(name, task, manager)).map(Verdict::phase);
   }
 
   @ParameterizedTest
@@ -73,7 +84,7 @@ class OperationHistoryTest {
     for (Phase phase : new Phase[] {Phase.SUCCEEDED, Phase.FAILED, Phase.REJECTED}) {
       stored.clear();
       KvorumOperation first = record(operation("o", task, APPLY), phase);
-      assertThat(history().verdict(first)).isEmpty();
+      assertThat(verdict(first)).isEmpty();
       assertThat(verdict("o", task + ", deadlineSeconds: 5", FLUX)).contains(phase);
       record(operation("o", task, CREATE), Phase.REJECTED);
       assertThat(verdict("o", task, APPLY)).contains(phase);
@@ -92,6 +103,36 @@ class OperationHistoryTest {
   void anotherTaskUnderTheSameNameRuns() {
     record(operation("o", RESTORE, FLUX), Phase.SUCCEEDED);
     assertThat(verdict("o", RESTORE.replace(": a", ": b"), FLUX)).isEmpty();
+  }
+
+  @Test
+  void anEditAndItsRevertRepeatNeitherTask() {
+    String edited = RESTORE.replace(": a", ": b");
+    String name = "o".repeat(253);
+    record(operation(name, RESTORE, FLUX), Phase.SUCCEEDED);
+    record(operation(name, edited, FLUX), Phase.REJECTED);
+
+    assertThat(verdict(name, RESTORE, FLUX)).contains(Phase.SUCCEEDED);
+    record(operation(name, RESTORE, FLUX), Phase.SUCCEEDED);
+    assertThat(verdict(name, edited, FLUX)).contains(Phase.REJECTED);
+    assertThat(stored.keySet()).hasSize(2).allMatch(key -> key.matches("[-.\\w]{1,253}"));
+  }
+
+  @Test
+  void anotherTaskDoesNotHideTheLastRecoveryOfAnEarlierRelease() {
+    cluster = cluster("old");
+    record(operation("old", "restart: {}", FLUX), Phase.SUCCEEDED);
+    assertThat(verdict("old", RESTORE, FLUX)).contains(Phase.REJECTED);
+  }
+
+  @Test
+  void otherManifestsDisplaceNoRestore() {
+    record(operation("in-git", RESTORE, FLUX), Phase.SUCCEEDED);
+    for (int i = 0; i < OperationHistory.CAPACITY; i++) {
+      stored.put("o" + i, "2026-02-01T00:00:00Z REJECTED applied task uid");
+    }
+    record(operation("newest", "compact: {}", FLUX), Phase.SUCCEEDED);
+    assertThat(stored).hasSize(OperationHistory.CAPACITY).containsKeys("in-git", "newest");
   }
 
   @ParameterizedTest
@@ -127,8 +168,20 @@ class OperationHistoryTest {
     KvorumOperation restore = operation("o", RESTORE, FLUX);
     KvorumOperation transfer = operation("t", "transferLeader: {}", FLUX);
     cluster = cluster("");
-    assertThat(history().verdict(restore).orElseThrow().message()).contains("bootstrap.recovery");
-    assertThat(history().verdict(transfer)).isEmpty();
+    assertThat(verdict(restore).orElseThrow().message()).contains("bootstrap.recovery");
+    assertThat(verdict(transfer)).isEmpty();
+  }
+
+  @Test
+  void aRestoreFromGitDoesNotRollBackANamespaceThatWasCreatedAgain() {
+    takeBackup("a");
+    assertThat(verdict("o", RESTORE, FLUX)).isEmpty();
+
+    cluster = cluster("");
+    assertThat(verdict(operation("o", RESTORE, FLUX)).orElseThrow().message())
+        .endsWith("kubectl kvorum restore c a --acknowledge-data-loss");
+    assertThat(verdict("o", RESTORE, CREATE)).isEmpty();
+    assertThat(verdict("o", RESTORE, APPLY)).isEmpty();
   }
 
   @Test

@@ -4,6 +4,7 @@ import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationStatus;
@@ -29,9 +30,7 @@ import java.util.logging.Logger;
 public final class OperationRecords {
   private static final Logger LOG = Logger.getLogger(OperationRecords.class.getName());
 
-  /**
-   * Marks a history that outlives its cluster, because the PVCs do and a restore would erase them.
-   */
+  /** Marks a history that outlives its cluster, as the PVCs may. */
   private static final String RETAINED = Api.GROUP + "/retained";
 
   private final KubernetesClient client;
@@ -57,12 +56,21 @@ public final class OperationRecords {
     return new OperationHistory(cluster, isOurs(found, cluster) ? found.getData() : Map.of());
   }
 
+  /** Returns how a pending operation ends without running, or nothing if it may run. */
+  public Optional<OperationHistory.Verdict> verdict(
+      KvorumCluster cluster, KvorumOperation operation) {
+    var backups =
+        client.resources(KvorumBackup.class).inNamespace(cluster.getMetadata().getNamespace());
+    return history(cluster)
+        .verdict(operation, name -> Optional.ofNullable(backups.withName(name).get()));
+  }
+
   /** Whether the cluster's reconcile may see the operation. OperationAdmission ends the others. */
   boolean admits(KvorumCluster cluster, KvorumOperation cached) {
     return cached.known().phase() != Phase.PENDING
         || read(cached)
             .filter(found -> !found.known().phase().isFinal())
-            .filter(found -> history(cluster).verdict(found).isEmpty())
+            .filter(found -> verdict(cluster, found).isEmpty())
             .isPresent();
   }
 
@@ -95,7 +103,8 @@ public final class OperationRecords {
   public boolean record(KvorumCluster cluster, KvorumOperation operation) {
     ConfigMap wanted = configMap(cluster);
     ConfigMap found = client.resource(wanted).get();
-    Map<String, String> patch = history(cluster, found).patch(operation);
+    OperationHistory history = history(cluster, found);
+    Map<String, String> patch = history.patch(operation);
     if (patch.isEmpty()) {
       return true;
     }
@@ -108,7 +117,7 @@ public final class OperationRecords {
         writes.create(wanted);
       }
       boolean retained =
-          OperationHistory.replacesData(operation)
+          history.outlivesCluster(operation)
               || (found != null && found.getMetadata().getAnnotations().containsKey(RETAINED));
       // An orphan deletion or a restore may have removed the owner.
       Map<String, ?> metadata =

@@ -83,6 +83,7 @@ class RepeatedOperationsIT extends ApiServerFixture {
           client.resource(KvorumResource.withStatus(operation, LONG_AGO)).updateStatus();
           client.resource(admit(operation)).delete();
         };
+    patchSpec("{\"storage\": {\"retention\": {\"whenDeleted\": \"Delete\"}}}");
     finish.accept("helm", "restart: {}");
     assertThat(history.get().getMetadata().getOwnerReferences()).hasSize(1);
 
@@ -94,12 +95,24 @@ class RepeatedOperationsIT extends ApiServerFixture {
   }
 
   @Test
-  void deploymentToolsSeeThatItsClusterIsMisspelled() {
+  void theRecordOfAnyManifestOutlivesAClusterWhoseVolumesAreRetained() {
+    sync("helm", "compact: {}");
+    run();
+    var history = client.configMaps().inNamespace(namespace).withName("kv-operation-history");
+    assertThat(history.get().getMetadata().getOwnerReferences()).isEmpty();
+  }
+
+  private void patchSpec(String json) {
     client
         .resources(KvorumCluster.class)
         .inNamespace(namespace)
         .withName("kv")
-        .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"spec\": {\"extendedStatus\": true}}");
+        .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"spec\": " + json + "}");
+  }
+
+  @Test
+  void deploymentToolsSeeThatItsClusterIsMisspelled() {
+    patchSpec("{\"extendedStatus\": true}");
     String yaml = "metadata: {name: o, namespace: %s}\nspec: {clusterRef: vk, restart: {}}";
     KvorumOperation operation =
         client
