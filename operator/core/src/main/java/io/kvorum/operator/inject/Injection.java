@@ -55,7 +55,9 @@ public final class Injection {
   private static final int RECORDED_WARNINGS_MAX = 16;
   private static final int WARNING_BYTES_MAX = 512;
 
-  private static final Quantity MIN_JVM_MEMORY = new Quantity("128Mi");
+  /** An injected agent is OOMKilled at its start with 96Mi. */
+  private static final Quantity MIN_JVM_MEMORY = new Quantity("100Mi");
+  private static final Quantity SAFE_JVM_MEMORY = new Quantity("192Mi");
 
   private final Pod pod;
   private final String namespace;
@@ -136,8 +138,13 @@ public final class Injection {
   }
 
   private Outcome inject(KvorumCluster cluster, Workload workload, Optional<RegisteredPort> port, InjectionContext facts, Defaults defaults) {
-    if (wish.resources().getLimits().getOrDefault("memory", MIN_JVM_MEMORY).compareTo(MIN_JVM_MEMORY) < 0 && !Images.hasNativeAgents(cluster, defaults)) {
-      return new Outcome.Refused(List.of(Annotations.RESOURCES + " must allow at least " + MIN_JVM_MEMORY + " of memory, because an agent on the JVM cannot start with less"));
+    Quantity memory = wish.resources().getLimits().getOrDefault("memory", SAFE_JVM_MEMORY);
+    if (memory.compareTo(SAFE_JVM_MEMORY) < 0 && !Images.hasNativeAgents(cluster, defaults)) {
+      String risk = Annotations.RESOURCES + ": an agent on the JVM can be OOMKilled with " + memory + " of memory; allow at least " + SAFE_JVM_MEMORY;
+      if (memory.compareTo(MIN_JVM_MEMORY) < 0) {
+        return new Outcome.Refused(List.of(risk));
+      }
+      warnings.add(risk);
     }
     AgentVersion version = new AgentVersion(cluster.acceptedVersion());
     List<String> registration = port.map(one -> RegistrationArguments.of(pod, wish, one, version, warnings::add)).orElse(List.of());

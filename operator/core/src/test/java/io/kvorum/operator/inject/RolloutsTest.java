@@ -205,6 +205,15 @@ class RolloutsTest implements InjectionContext {
   }
 
   @Test
+  void aLimitInWhichAJvmStartsIsAcceptedWithAWarning() {
+    pods.add(pod("web-old agent"));
+    String small = GOOD + ", annotations: {kvorum.io/agent-resources: memory=100Mi}";
+    TemplateCheck check = check("StatefulSet", "", GOOD, small);
+    assertThat(check.allowed()).isTrue();
+    assertThat(check.messages()).singleElement().asString().contains("OOMKilled", "192Mi");
+  }
+
+  @Test
   void aNativeAgentMayHaveLessMemoryThanAJvm() {
     clusterSpec = "  image: {repository: kvorum/kvorum-native}\n";
     pods.add(pod("web-old agent"));
