@@ -277,10 +277,12 @@ final class SegmentFiles {
   }
 
   private void free(Segment segment, Path data, Path side) {
+    // A shutdown must not cancel a queued deletion, because the next start refuses a leftover segment of another history.
+    boolean keep = keepFiles;
     Runnable work =
         () -> {
           segment.unmap();
-          if (!keepFiles) {
+          if (!keep) {
             guarded.delete(data);
             if (side != null) {
               guarded.delete(side);
