@@ -27,6 +27,7 @@ import io.kvorum.server.front.GrpcPort;
 import io.kvorum.server.front.OutboundBudget;
 import io.kvorum.server.front.PortTls;
 import io.kvorum.server.metrics.MetricsText;
+import io.kvorum.server.peer.FaultyProxy;
 import io.kvorum.server.share.HeapBudget;
 import io.kvorum.server.share.Ledger;
 import java.net.InetAddress;
@@ -99,7 +100,11 @@ class AnswerLimitsTest {
 
   /** A connection of its own that takes 64 KiB before anybody asks for more. */
   private ManagedChannel connect() {
-    ManagedChannel channel = NettyChannelBuilder.forAddress(port.address()).usePlaintext().maxInboundMessageSize(Integer.MAX_VALUE).flowControlWindow(65_535).build();
+    return connect(port.address().getPort());
+  }
+
+  private ManagedChannel connect(int toPort) {
+    ManagedChannel channel = NettyChannelBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), toPort)).usePlaintext().maxInboundMessageSize(Integer.MAX_VALUE).flowControlWindow(65_535).build();
     channels.add(channel);
     return channel;
   }
@@ -233,15 +238,21 @@ class AnswerLimitsTest {
   @Test
   void a_connection_that_ends_gives_everything_back() throws Exception {
     listen(1L << 30);
-    ManagedChannel channel = connect();
-    for (int i = 0; i < 2; i++) {
-      slow(channel);
+    // A client that shuts down cancels its calls one by one, which rightly admits those that wait. So a proxy ends the connection.
+    try (FaultyProxy proxy = new FaultyProxy(port.address().getPort())) {
+      ManagedChannel channel = connect(proxy.port());
+      for (int i = 0; i < 2; i++) {
+        slow(channel);
+      }
+      awaitHeld(2 * answerBytes);
+      for (int i = 0; i < 5; i++) {
+        slow(channel);
+      }
+      var _ = KVGrpc.newFutureStub(channel).range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("small")).build());
+      Await.until("a small range has passed those that wait", 30, () -> server.indexReads.get() == 3);
     }
-    awaitHeld(2 * answerBytes);
-    slow(channel);
-    channel.shutdownNow();
     awaitHeld(0);
-    assertThat(server.indexReads).hasValue(2);
+    assertThat(server.indexReads).as("those that waited have read nothing").hasValue(3);
   }
 
   @Test

@@ -9,7 +9,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** A TCP proxy on loopback that slows down or silently drops single connections. */
-final class FaultyProxy implements AutoCloseable {
+public final class FaultyProxy implements AutoCloseable {
   /** In the order of their arrival. */
   final List<Connection> connections = new CopyOnWriteArrayList<>();
 
@@ -34,11 +34,11 @@ final class FaultyProxy implements AutoCloseable {
     }
   }
 
-  FaultyProxy(int target) throws IOException {
+  public FaultyProxy(int target) throws IOException {
     Thread.ofVirtual().start(() -> accept(target));
   }
 
-  int port() {
+  public int port() {
     return front.getLocalPort();
   }
 

@@ -23,6 +23,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -102,7 +103,7 @@ public final class OutboundBudget implements MetricSource {
   Connection connect(Channel channel) {
     ConnectionShares.Owner owner = ConnectionShares.ownerOf(channel);
     Connection connection =
-        new Connection(String.valueOf(channel.remoteAddress()), owner == null ? ledger::nobody : owner::account, () -> channel.eventLoop().execute(() -> channel.pipeline().firstContext().close()));
+        new Connection(String.valueOf(channel.remoteAddress()), owner == null ? ledger::nobody : owner::account, channel::isActive, () -> channel.eventLoop().execute(() -> channel.pipeline().firstContext().close()));
     connections.add(connection);
     channel.closeFuture().addListener(done -> connections.remove(connection));
     return connection;
@@ -186,6 +187,7 @@ public final class OutboundBudget implements MetricSource {
   public final class Connection {
     private final String remote;
     private final Supplier<Account> owner;
+    private final BooleanSupplier open;
     private final Runnable close;
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicLong eventBytes = new AtomicLong();
@@ -195,7 +197,8 @@ public final class OutboundBudget implements MetricSource {
     private final long pauseBytes = Math.min(CONNECTION_BYTES, bufferBytes / 2);
     private boolean draining;
 
-    private Connection(String remote, Supplier<Account> owner, Runnable close) {
+    private Connection(String remote, Supplier<Account> owner, BooleanSupplier open, Runnable close) {
+      this.open = open;
       this.owner = owner;
       this.remote = remote;
       this.close = close;
@@ -382,9 +385,9 @@ public final class OutboundBudget implements MetricSource {
       }
     }
 
-    /** One at a time: what is run may come back here. */
+    /** One at a time: what is run may come back here. The calls of a closed connection are cancelled one by one, and none of them may begin meanwhile. */
     private synchronized Runnable begin() {
-      if (draining || waiting.isEmpty() || bytes.get() > pauseBytes) {
+      if (draining || waiting.isEmpty() || bytes.get() > pauseBytes || !open.getAsBoolean()) {
         return null;
       }
       draining = true;
