@@ -95,9 +95,20 @@ final class DirectoryLock implements WriteGuard, Closeable {
   }
 
   @Override
-  public synchronized void check() throws IOException {
+  public void check() throws IOException {
+    check(false);
+  }
+
+  /**
+   * Looks at the lock file once, so that its deletion cannot fall between a renewal and the check.
+   *
+   * @param renews takes the lock again if only its file was deleted
+   */
+  synchronized void check(boolean renews) throws IOException {
+    Optional<Object> found = inode(file);
     // A copy that consists of hard links has the same lock file.
-    if (!inode(file).equals(fileInode) || !inode(file.getParent()).equals(directoryInode)) {
+    if (!inode(file.getParent()).equals(directoryInode)
+        || !(found.isEmpty() ? renews && renew() : found.equals(fileInode))) {
       throw replaced(file.getParent());
     }
   }
@@ -110,16 +121,14 @@ final class DirectoryLock implements WriteGuard, Closeable {
             + " right directory is in place, and start the member again");
   }
 
-  /** Takes the lock again if the directory is the same, and only its lock file was deleted. */
-  synchronized void renewIfDeleted() throws IOException {
+  private boolean renew() throws IOException {
     FileChannel old = channel;
-    if (old.isOpen()
-        && inode(file).isEmpty()
-        && inode(file.getParent()).equals(directoryInode)
-        && tryLock(false)) {
-      old.close();
-      renewed = true;
+    if (!old.isOpen() || !tryLock(false)) {
+      return false;
     }
+    old.close();
+    renewed = true;
+    return true;
   }
 
   /**
@@ -130,13 +139,10 @@ final class DirectoryLock implements WriteGuard, Closeable {
     Optional<FileIdentity> found =
         CheckedFiles.attributes(file.resolveSibling(witness))
             .map(attributes -> new FileIdentity(attributes.fileKey(), attributes.creationTime()));
-    if (found.isPresent() && found.equals(witnessed)) {
-      renewIfDeleted();
-    }
     if (renewed && !found.equals(witnessed)) {
       throw replaced(file.getParent());
     }
-    check();
+    check(found.isPresent() && found.equals(witnessed));
     witnessed = found;
   }
 

@@ -125,8 +125,7 @@ final class DirectoryLocks implements Closeable {
     checkMember();
     if (log.equals(member.resolve("log"))) {
       // The member repairs an emptied log, unless that may be a volume that is not mounted.
-      logLock.renewIfDeleted();
-      logLock.check();
+      logLock.check(true);
     } else if (logLock != lock) {
       logLock.renewOrCheck(WalIdentity.NAME);
     }

@@ -11,6 +11,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -37,6 +40,28 @@ class DataDirectoryTest {
     try (DataDirectory again = DataDirectory.open(root(), null)) {
       assertThat(again.isNew()).isFalse();
       assertThat(again.strangers()).isEmpty();
+    }
+  }
+
+  @Test
+  void a_lock_file_may_be_deleted_in_the_middle_of_a_check() throws Exception {
+    try (DataDirectory directory = DataDirectory.open(root(), null); var deleter = Executors.newSingleThreadExecutor()) {
+      Path lock = directory.log().resolve("lock");
+      AtomicInteger deletions = new AtomicInteger();
+      Future<?> deleting = deleter.submit(() -> {
+        while (!Thread.currentThread().isInterrupted()) {
+          deletions.addAndGet(Files.deleteIfExists(lock) ? 1 : 0);
+        }
+        return null;
+      });
+      try {
+        while (deletions.get() < 200 && !deleting.isDone()) {
+          directory.logGuard().check();
+        }
+        assertThat(deleting).isNotDone();
+      } finally {
+        deleting.cancel(true);
+      }
     }
   }
 
