@@ -46,6 +46,10 @@ public final class RunningPods {
       return !job.getMetadata().getOwnerReferences().isEmpty()
           || (job.getStatus() != null && job.getStatus().getFailed() != null);
     }
+    if (others.isEmpty() && isJob(reference.get())) {
+      // The Job could not be read, and may be new. Its controller tries again.
+      return false;
+    }
     return others.stream().noneMatch(RunningPods::isComplete)
         || others.stream()
             .filter(other -> other.isMarkedForDeletion() && lacksAgent(other))
@@ -58,6 +62,10 @@ public final class RunningPods {
     String namespace = workload.getMetadata().getNamespace();
     return ofWorkload(next, facts.pods(namespace, selector(Optional.of(workload)))).stream()
         .anyMatch(RunningPods::isComplete);
+  }
+
+  private static boolean isJob(OwnerReference owner) {
+    return "batch/v1".equals(owner.getApiVersion()) && "Job".equals(owner.getKind());
   }
 
   private static boolean isComplete(Pod pod) {

@@ -96,6 +96,15 @@ class RolloutsTest implements InjectionContext {
     assertThat(admits(pod("web-new none"))).isEqualTo(admitted);
   }
 
+  @Test
+  void aJobThatCannotBeReadCountsAsNew() {
+    Pod pod = pod("web-new none");
+    pod.getMetadata().getOwnerReferences().getFirst().setApiVersion("batch/v1");
+    pod.getMetadata().getOwnerReferences().getFirst().setKind("Job");
+
+    assertThat(admits(pod)).isFalse();
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {
