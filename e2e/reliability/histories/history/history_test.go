@@ -22,6 +22,16 @@ func TestGoodHistoriesPass(t *testing.T) {
 	}
 }
 
+func TestManyOverlappingCallsAreDecided(t *testing.T) {
+	h := simulated(1, 200)
+	for i := range h.Calls {
+		h.Calls[i].Begin, h.Calls[i].End = time.Duration(len(h.Calls)-i), time.Hour
+	}
+	if found := CheckRegisters(l(h), h.Calls); len(found) > 0 {
+		t.Fatal(found)
+	}
+}
+
 // answered returns the first successful call from an index on that satisfies wanted.
 func answered(h *History, from int, wanted func(*Call) bool) *Call {
 	for i := from; i < len(h.Calls); i++ {

@@ -66,13 +66,27 @@ func CheckRegisters(l *Log, calls []Call) []Violation {
 }
 
 func search(begin state, steps []step) porcupine.CheckResult {
+	type progress struct {
+		state
+		taken int
+	}
 	operations := make([]porcupine.Operation, len(steps))
+	earlier := make([]int, len(steps)) // how many steps have a lower revision
 	for i, s := range steps {
-		operations[i] = porcupine.Operation{ClientId: s.call.Client, Input: s, Call: int64(s.Begin), Return: int64(s.End)}
+		earlier[i] = sort.Search(i, func(j int) bool { return steps[j].revision == s.revision })
+		operations[i] = porcupine.Operation{ClientId: s.call.Client, Input: i, Call: int64(s.Begin), Return: int64(s.End)}
 	}
 	return porcupine.CheckOperationsTimeout(porcupine.Model{
-		Init: func() any { return begin },
-		Step: func(before, input, _ any) (bool, any) { return take(before.(state), input.(step)) },
+		Init: func() any { return progress{begin, 0} },
+		Step: func(now, input, _ any) (bool, any) {
+			before, i := now.(progress), input.(int)
+			// Revisions never fall, so a step that is skipped could not come later. Trying such orders would take exponential time.
+			if before.taken < earlier[i] {
+				return false, before
+			}
+			ok, after := take(before.state, steps[i])
+			return ok, progress{after, before.taken + 1}
+		},
 	}, operations, searchLimit)
 }
 
