@@ -137,6 +137,7 @@ class ServiceDirectoryTest {
       store.down(null);
       awaitAddresses(orders, "10.0.0.1:80", "10.0.0.2:80", "10.0.0.3:80");
       assertThat(store.asked).contains("range linearizable");
+      Await.until("the listener's third call", () -> sizes.size() >= 3);
       assertThat(sizes).as("never the empty one").containsExactly(1, 2, 3);
     }
   }
@@ -145,6 +146,7 @@ class ServiceDirectoryTest {
   void a_store_that_never_answers_is_told_of() {
     store.down(Status.PERMISSION_DENIED.withDescription("etcdserver: permission denied"));
     try (ServiceDirectory orders = ServiceDirectory.open("services/orders", store.channel)) {
+      Await.until("the refusal", () -> orders.trouble().isPresent());
       assertThatThrownBy(() -> orders.await(Duration.ofMillis(300)))
           .isInstanceOf(TimeoutException.class)
           .hasMessage("cannot read the service from the store in time: PERMISSION_DENIED etcdserver: permission denied");

@@ -215,7 +215,7 @@ class AnswerLimitsTest {
     long idle = otherLoad.getAsLong();
     Slow<RangeResponse> unread = slow(connect());
     awaitHeld(answerBytes);
-    assertThat(otherLoad.getAsLong()).isEqualTo(3 * answerBytes / 4 * 3);
+    Await.until("the heap has the response", 30, () -> otherLoad.getAsLong() == 3 * answerBytes / 4 * 3);
     assertThat(unread.take().isOk()).isTrue();
     awaitHeld(0);
     assertThat(otherLoad.getAsLong()).isEqualTo(idle);

@@ -19,13 +19,18 @@ class DivergedMemberIT {
   private static final ByteString KEY = ByteString.copyFromUtf8("owner");
   private static final int AHEAD = 2;
 
+  /** With a later term, the member would depose the leader at its first start, and could win. */
+  private static final String[] NO_CAMPAIGN = {
+    "--election-timeout=50000", "--initial-election-tick-advance=false"
+  };
+
   @TempDir Path temp;
 
   @Test
   void theMemberStaysOutAtEveryStartAndReturnsWhenTheMistakeIsUndone() throws Exception {
     try (Processes cluster = new Processes(temp, 3)) {
       rollBack(cluster);
-      String explanation = startAndAwaitStop(cluster);
+      String explanation = startAndAwaitStop(cluster, NO_CAMPAIGN);
       // The leader's log passes that of the member, with entries that make a probe large.
       for (int i = 0; i < 60; i++) {
         put(cluster, 0, "bob".repeat(400));
@@ -57,7 +62,7 @@ class DivergedMemberIT {
       for (int i = 0; i < 60; i++) {
         put(cluster, 0, "bob");
       }
-      startAndAwaitStop(cluster);
+      startAndAwaitStop(cluster, NO_CAMPAIGN);
       cluster.killAll();
 
       cluster.start(AHEAD, "--force-new-cluster");
@@ -91,8 +96,8 @@ class DivergedMemberIT {
     put(cluster, 0, "bob");
   }
 
-  private static String startAndAwaitStop(Processes cluster) throws Exception {
-    Process process = cluster.start(AHEAD);
+  private static String startAndAwaitStop(Processes cluster, String... flags) throws Exception {
+    Process process = cluster.start(AHEAD, flags);
     assertThat(process.waitFor(60, TimeUnit.SECONDS)).as("the member stops").isTrue();
     cluster.kill(AHEAD);
     String log = Files.readString(cluster.log(AHEAD));

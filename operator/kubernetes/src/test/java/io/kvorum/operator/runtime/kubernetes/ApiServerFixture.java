@@ -96,6 +96,8 @@ abstract class ApiServerFixture {
         .create();
     apply("auth: {enabled: true}");
     runtime = runtime();
+    // The API server refuses a pod until its ServiceAccount exists.
+    await(() -> client.serviceAccounts().inNamespace(namespace).withName("default").get() != null);
   }
 
   /** @param spec in YAML's flow style; version and storage are there without */

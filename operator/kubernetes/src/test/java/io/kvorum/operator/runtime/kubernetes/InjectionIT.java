@@ -26,6 +26,7 @@ import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.InjectionWatch;
 import io.kvorum.operator.certificates.Authority;
@@ -55,6 +56,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -174,7 +176,19 @@ class InjectionIT extends ApiServerFixture {
 
   /** API servers take a moment to hear of a configuration or of another bundle. */
   private void awaitWebhook() {
-    await(() -> Injection.present(client.resource(wanted("probe", "kvorum.io/inject: kv", "")).dryRun().create()));
+    awaitAdmission(wanted("probe", "kvorum.io/inject: kv", ""), Injection::present);
+  }
+
+  /** A webhook that has just started may read the cluster too slowly, and then refuses the pod. */
+  private void awaitAdmission(Pod wanted, Predicate<Pod> condition) {
+    await(() -> {
+      try {
+        return condition.test(client.resource(wanted).dryRun().create());
+      } catch (KubernetesClientException refused) {
+        assertThat(refused).hasMessageContaining("its KvorumCluster could not be read");
+        return false;
+      }
+    });
   }
 
   @Test
@@ -215,7 +229,7 @@ class InjectionIT extends ApiServerFixture {
     mesh = MeshInjector.all().getFirst();
     client.resource(configuration).create();
     try {
-      await(() -> client.resource(wanted).dryRun().create().getSpec().getContainers().size() > 1);
+      awaitAdmission(wanted, pod -> pod.getSpec().getContainers().size() > 1);
       for (MeshInjector injector : MeshInjector.all()) {
         mesh = injector;
         Pod pod = client.resource(wanted).dryRun().create();

@@ -46,6 +46,7 @@ class KubernetesRuntimeIT extends ApiServerFixture {
   void whatIsWantedIsWrittenOnceAndNotAgain() {
     pass();
     start();
+    await(() -> !pod().getStatus().getConditions().isEmpty()); // The scheduler has written the pod.
     pass();
     Map<String, String> versions = versions();
     assertThat(versions.keySet())

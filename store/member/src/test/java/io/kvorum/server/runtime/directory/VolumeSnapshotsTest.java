@@ -306,6 +306,7 @@ final class VolumeSnapshotsTest {
       stop(member);
       restore("wal" + member, 1);
     }
+    candidates.clear();
     serve();
     assertThat(ALL.stream().map(this::get)).containsOnly(1);
   }
