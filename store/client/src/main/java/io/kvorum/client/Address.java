@@ -55,7 +55,8 @@ public record Address(String text, String authority, boolean secure) {
       String target = (path.startsWith("/") ? SOCKET + "//" : SOCKET) + path;
       return new Address(text, target, socket.group("scheme").equals("unixs"));
     }
-    Matcher form = FORM.matcher(text);
+    // As in Go, a missing host means this machine.
+    Matcher form = FORM.matcher(text.startsWith(":") ? "localhost" + text : text);
     if (!form.matches() || !isPort(form.group("port"), needsPort)) {
       throw new IllegalArgumentException(
           "not an endpoint (http://HOST:PORT, https://HOST:PORT or unix:///PATH): "

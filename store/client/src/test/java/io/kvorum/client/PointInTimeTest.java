@@ -17,6 +17,16 @@ class PointInTimeTest {
   @CsvSource({
     "20m, 2026-12-31T11:40:00Z",
     "1h30m ago, 2026-12-31T10:30:00Z",
+    "20min, 2026-12-31T11:40:00Z",
+    "1d2h, 2026-12-30T10:00:00Z",
+    "2 hours 5 minutes ago, 2026-12-31T09:55:00Z",
+    "11:07, 2026-12-31T10:07:00Z",
+    "9:07:02 UTC, 2026-12-31T09:07:02Z",
+    "2026-12-31 11:07 UTC, 2026-12-31T11:07:00Z",
+    "2026-12-31T11:07:02+0100, 2026-12-31T10:07:02Z",
+    "2026-12-31 11:07:02 -03, 2026-12-31T14:07:02Z",
+    "1798715222, 2026-12-31T11:07:02Z",
+    "@1798715222, 2026-12-31T11:07:02Z",
     "2d, 2026-12-29T12:00:00Z",
     "24h1.5s, 2026-12-30T11:59:58.500Z",
     "2026-12-31 11:07, 2026-12-31T10:07:00Z",
@@ -37,7 +47,9 @@ class PointInTimeTest {
     "20, must be",
     "-20m, must be",
     "20xm, must be",
-    "11:07, must be",
+    "25:07, must be",
+    "2 months, must be",
+    "2026-12-31 11:07 CST, must be",
     "2026-12-31, must be",
     "2026-02-30 11:07, must be",
     "2026-10-25 02:30, occurs twice",
@@ -48,5 +60,32 @@ class PointInTimeTest {
         .isThrownBy(() -> PointInTime.parse("--time", text, BERLIN))
         .withMessageStartingWith("--time ")
         .withMessageContaining(problem);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "Europe/Berlin, 10:00",
+    ":/usr/share/zoneinfo/Europe/Berlin, 10:00",
+    "GMT+3, 15:00",
+    "IST-5:30, 06:30",
+    "UTC0, 12:00",
+    "'', 12:00"
+  })
+  void aLocalTimeMeansWhatDateMeans(String variable, String utc) {
+    Clock clock = BERLIN.withZone(PointInTime.zone(variable, ZoneId.of("GMT+01:00")));
+    assertThat(PointInTime.parse("--time", "2026-07-15 12:00", clock))
+        .isEqualTo("2026-07-15T" + utc + ":00Z");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      value = {":/etc/localtime", "'CET-1CEST,M3.5.0,M10.5.0/3'", "PST", "unset"},
+      nullValues = "unset")
+  void aZoneWithUnknownRulesNeedsAnOffset(String variable) {
+    Clock clock = BERLIN.withZone(PointInTime.zone(variable, ZoneId.of("GMT+01:00")));
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> PointInTime.parse("--time", "12:00", clock))
+        .withMessageContaining("needs an offset");
+    assertThat(PointInTime.parse("--time", "12:00Z", clock)).isEqualTo(BERLIN.instant());
   }
 }

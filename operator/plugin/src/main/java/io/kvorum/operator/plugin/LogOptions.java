@@ -5,7 +5,6 @@ import io.kvorum.operator.desired.MemberPod;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.ITypeConverter;
@@ -48,7 +47,7 @@ final class LogOptions {
   static final class Since implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {
-      Clock now = Clock.fixed(Instant.now(), ZoneId.systemDefault());
+      Clock now = Clock.fixed(Instant.now(), PointInTime.systemClock().getZone());
       return Duration.between(Plugin.instant(text, now), now.instant());
     }
   }

@@ -90,7 +90,7 @@ public final class Plugin {
     root.getSubcommands().values().forEach(command -> command.getCommandSpec().version(root.getCommandSpec().version()));
     return root
         .setCaseInsensitiveEnumValuesAllowed(true)
-        .registerConverter(Instant.class, text -> instant(text, Clock.systemDefaultZone()))
+        .registerConverter(Instant.class, text -> instant(text, PointInTime.systemClock()))
         .setParameterExceptionHandler(new UsageErrors())
         .setExecutionExceptionHandler(
             (failure, line, parsed) -> {

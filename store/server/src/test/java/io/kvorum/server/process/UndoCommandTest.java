@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonParser;
 import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
 import io.kvorum.protocol.authpb.Permission;
 import io.kvorum.protocol.etcdserverpb.AuthEnableRequest;
 import io.kvorum.protocol.etcdserverpb.AuthGrpc;
@@ -11,12 +12,18 @@ import io.kvorum.protocol.etcdserverpb.AuthRoleAddRequest;
 import io.kvorum.protocol.etcdserverpb.AuthRoleGrantPermissionRequest;
 import io.kvorum.protocol.etcdserverpb.AuthUserAddRequest;
 import io.kvorum.protocol.etcdserverpb.AuthUserGrantRoleRequest;
+import io.kvorum.protocol.etcdserverpb.ClusterGrpc;
 import io.kvorum.protocol.etcdserverpb.CompactionRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseGrantRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseRevokeRequest;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
+import io.kvorum.protocol.etcdserverpb.MemberListRequest;
+import io.kvorum.protocol.etcdserverpb.MemberListResponse;
 import io.kvorum.protocol.etcdserverpb.SnapshotRequest;
+import io.kvorum.protocol.v1.RevisionAtRequest;
+import io.kvorum.protocol.v1.RevisionAtResponse;
+import io.kvorum.protocol.v1.TimesGrpc;
 import io.kvorum.server.base.Await;
 import io.kvorum.server.cli.KeyRange;
 import java.io.OutputStream;
@@ -237,12 +244,16 @@ class UndoCommandTest {
         .setKey(range.key())
         .setRangeEnd(range.end());
     auth.roleGrantPermission(grant.build());
+    grant.getPermBuilder().clear().setKey(KeyRange.prefix("other").key());
+    auth.roleGrantPermission(grant.build());
     world.put("other", "write");
     auth.authEnable(AuthEnableRequest.getDefaultInstance());
     world.environment.put("ETCDCTL_USER", "app:pw");
 
     assertThat(world.run(UNDO + " --base-rev=7 --apply").output()).contains("Done");
     assertThat(world.run(UNDO + " --to=q/ --apply").error(1)).contains("permission denied");
+    assertThat(world.run("get other").output()).contains("write");
+    assertThat(world.run("del other --dry-run").error(1)).contains("permission denied");
     String remote = UNDO + " --from-endpoints=" + world.member.url;
     assertThat(world.run(remote).error(1)).contains("user name is empty", "--from-user");
     assertThat(world.run(remote + " --from-user=app:pw").output()).contains("0 to create");
@@ -298,5 +309,73 @@ class UndoCommandTest {
     world.run(undo + " --rev=4 --apply --from-snapshot=" + temp.resolve("db")).output();
     assertHolds("p/", GOOD);
     assertThat(scratch).isEmptyDirectory();
+  }
+
+  @Test
+  void aPrintedCommandRefusesAnotherClusterAndAnotherSource() throws Exception {
+    try (UndoWorld other = new UndoWorld(temp.resolve("other"))) {
+      LongStream.range(0, 8).forEach(i -> other.put("p/" + i, "other"));
+      String preview = world.run(UNDO).output();
+      assertThat(other.runPrinted(preview).error(2)).contains("was printed for");
+      assertThat(preview).contains("Target: cluster ", world.member.url);
+      String restored = preview.replaceFirst("(--target=\\w+)-\\w{16}", "$1-0000000000000002");
+      assertThat(world.runPrinted(restored).error(2)).contains("was printed for");
+      String copy = world.run(UNDO + " --from-endpoints=" + world.member.url).output();
+      assertThat(world.runPrinted(copy.replace(world.member.url, other.member.url)).error(2))
+          .contains("differs from the preview");
+      assertHolds("p/", BAD);
+      String done = world.runPrinted(preview).output();
+      assertThat(other.runPrinted(done).error(2)).contains("was printed for");
+      assertThat(other.values("p/", 0)).hasSize(8);
+    }
+  }
+
+  @Test
+  void aRepeatedCommandFindsItsOwnSavedChanges() throws Exception {
+    interrupted();
+    world.compact();
+    assertThat(world.run("undo p/ --prefix --rev=3 --apply --max-txn-ops=1").error(1))
+        .contains("compacted");
+    assertThat(world.run(UNDO + " --apply --max-txn-ops=1").error(0)).contains("continuing");
+    assertHolds("p/", GOOD);
+    assertThat(temp.toFile().list()).containsExactly("member");
+  }
+
+  @Test
+  void aDryRunPrintsNoControlCharacters() throws Exception {
+    world.put("e/\033[2J", "\033[31m");
+    assertThat(world.run("del e/ --prefix --dry-run --prev-kv").output())
+        .isEqualTo("1\n\"e/\\x1b[2J\"\n\"\\x1b[31m\"\n");
+    assertThat(world.values("e/", 0)).hasSize(1);
+  }
+
+  @Test
+  void anEndpointWithoutAHostIsOnThisMachine() throws Exception {
+    world.environment.put("ETCDCTL_ENDPOINTS", world.member.url.replaceFirst(".*:", ":"));
+    assertThat(world.run("get p/c").output()).isEqualTo("p/c\n3\n");
+  }
+
+  @Test
+  void aTimeThatTheEndpointLacksComesFromAnotherMember() throws Exception {
+    world.moreServices.addService(
+        new TimesGrpc.TimesImplBase() {
+          @Override
+          public void revisionAt(
+              RevisionAtRequest request, StreamObserver<RevisionAtResponse> out) {
+            out.onNext(RevisionAtResponse.getDefaultInstance());
+            out.onCompleted();
+          }
+        });
+    world.moreServices.addService(
+        new ClusterGrpc.ClusterImplBase() {
+          @Override
+          public void memberList(
+              MemberListRequest request, StreamObserver<MemberListResponse> out) {
+            ClusterGrpc.newStub(world.member.channel).memberList(request, out);
+          }
+        });
+    world.intervene(world.kv::txn);
+    long next = System.currentTimeMillis() / 1_000 + 1;
+    assertThat(world.run("undo p/b --time=" + next).output()).contains("revision 7 of");
   }
 }

@@ -6,6 +6,7 @@ import io.grpc.Server;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
+import io.grpc.util.MutableHandlerRegistry;
 import io.kvorum.protocol.etcdserverpb.CompactionRequest;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeResponse;
@@ -35,6 +36,7 @@ final class UndoWorld implements AutoCloseable {
   final KVGrpc.KVBlockingStub kv;
   final Map<String, String> environment = new HashMap<>();
   volatile Function<TxnRequest, TxnResponse> onTxn;
+  final MutableHandlerRegistry moreServices = new MutableHandlerRegistry();
   private final Server proxy;
   private final Path scratch;
 
@@ -71,6 +73,7 @@ final class UndoWorld implements AutoCloseable {
         NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
             .addService(keys)
             .addService(watches)
+            .fallbackHandlerRegistry(moreServices)
             .build()
             .start();
     environment.put("ETCDCTL_ENDPOINTS", member.url);

@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.time.Clock;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Map;
@@ -59,7 +58,7 @@ public final class DestinationOptions {
    * @throws IllegalArgumentException when the location is none
    */
   public ObjectStore open(Map<String, String> environment, FailPoint failPoint) throws IOException {
-    Optional<Instant> time = Optional.ofNullable(asOf).map(text -> PointInTime.parse("--as-of", text, Clock.systemDefaultZone()));
+    Optional<Instant> time = Optional.ofNullable(asOf).map(text -> PointInTime.parse("--as-of", text, PointInTime.systemClock()));
     ObjectStore store = Destination.parse(RepositoryLocation.parse(destination).root(), bucket.with(environment), failPoint);
     return time.isPresent() ? EarlierVersions.of(store, time.get()) : store;
   }

@@ -11,7 +11,6 @@ import io.kvorum.server.backup.repository.Repository;
 import io.kvorum.server.backup.repository.Target;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
 
@@ -40,7 +39,7 @@ public record Selection(Chain chain, Target target, HistoryBackups history, int 
     if (revision != 0 && time != null || revision < 0) {
       throw new IllegalArgumentException("give at most one of --revision, which must be positive, and --time");
     }
-    Target target = revision != 0 ? new Target.AtRevision(revision) : time != null ? new Target.AtTime(PointInTime.parse("--time", time, Clock.systemDefaultZone())) : new Target.Latest();
+    Target target = revision != 0 ? new Target.AtRevision(revision) : time != null ? new Target.AtTime(PointInTime.parse("--time", time, PointInTime.systemClock())) : new Target.Latest();
     Repository.Listing listing = repository.backups();
     listing.warnings().forEach(warning -> err.println("warning: " + warning));
     if (id != null && listing.damaged().containsKey(id)) {

@@ -4,6 +4,7 @@ import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeResponse;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
+import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import java.io.IOException;
 import java.time.Duration;
@@ -76,7 +77,8 @@ public final class DelCommand extends ClientCommand {
       } else {
         printer.line(response.getDeleted());
         for (KeyValue pair : response.getPrevKvsList()) {
-          printer.pair(pair);
+          printer.bytes(dryRun ? printer.harmless(pair.getKey()) : pair.getKey());
+          printer.bytes(dryRun ? printer.harmless(pair.getValue()) : pair.getValue());
         }
       }
     }
@@ -86,6 +88,11 @@ public final class DelCommand extends ClientCommand {
 
   private DeleteRangeResponse preview(Session session, KeyRange range)
       throws IOException, InterruptedException {
+    // Without a comparison, the second branch never runs, but the server checks its permission.
+    var check = TxnRequest.newBuilder();
+    var delete = check.addFailureBuilder().getRequestDeleteRangeBuilder();
+    delete.setKey(range.key()).setRangeEnd(range.end());
+    session.call(Session.Kind.LINEARIZABLE_READ, KVGrpc.getTxnMethod(), check.build());
     var keys = RangeRequest.newBuilder().setKey(range.key()).setRangeEnd(range.end());
     var request = keys.setCountOnly(!previous).build();
     var found = session.call(Session.Kind.LINEARIZABLE_READ, KVGrpc.getRangeMethod(), request);

@@ -20,7 +20,6 @@ import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -47,7 +46,7 @@ public final class HistoryCommand extends ClientCommand {
   @Option(names = "--since", paramLabel = "TIME", description = "begin at " + PointInTime.FORMS)
   private String since;
 
-  private final Clock clock = Clock.system(ZoneId.systemDefault());
+  private final Clock clock = PointInTime.systemClock();
   private final Table table = new Table(1, List.of("REVISION", "TIME", "EVENT", "KEY", "VALUE"));
   private final List<Address> timeSources = new ArrayList<>();
   private long sinceSecond;

@@ -80,6 +80,12 @@ public final class Printer {
     }
   }
 
+  /** Quotes the bytes if a terminal could obey them. */
+  ByteString harmless(ByteString bytes) {
+    boolean plain = bytes.isValidUtf8() && bytes.toStringUtf8().matches("[\\P{C}\n\t]*+");
+    return hex || plain ? bytes : ByteString.copyFromUtf8(quoted(bytes));
+  }
+
   String quoted(ByteString value) {
     return hex ? ESCAPES.formatHex(value.toByteArray()) : GoQuoting.quote(value);
   }

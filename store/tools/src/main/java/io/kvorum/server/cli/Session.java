@@ -22,6 +22,7 @@ import io.kvorum.client.ConnectionSettings;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.Failover;
 import io.kvorum.client.Headers;
+import io.kvorum.client.HistoryTracker;
 import io.kvorum.client.TransportErrors;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
@@ -87,6 +88,8 @@ public final class Session implements AutoCloseable {
   private final ConnectionLimits limits;
   private final Duration dialTimeout;
   private final Failover failover;
+  private final HistoryTracker history = new HistoryTracker();
+  private long historyChangesMax = Long.MAX_VALUE;
 
   /** What a request needs, and whether it may be sent twice. */
   public enum Kind {
@@ -109,6 +112,29 @@ public final class Session implements AutoCloseable {
 
   public List<Address> endpoints() {
     return cluster.members();
+  }
+
+  /** A cluster and its history, in hexadecimal. etcd has no history id, so it is empty there. */
+  public record Identity(String clusterId, String historyId) {
+    @Override
+    public String toString() {
+      return clusterId + (historyId.isEmpty() ? "" : "-" + historyId);
+    }
+  }
+
+  /** Identifies the cluster. Once another history has responded, no more requests are sent. */
+  public Identity pin(KeyRange range) throws IOException, InterruptedException {
+    long clusterId = header(range).getClusterId();
+    historyChangesMax = history.id().isEmpty() ? Long.MAX_VALUE : history.changes();
+    return new Identity("%016x".formatted(clusterId), history.id());
+  }
+
+  private Channel tracked(Channel channel) {
+    if (history.changes() > historyChangesMax) {
+      String text = "another cluster or history has responded at " + endpoints();
+      throw Status.ABORTED.withDescription(text + "; run kvorum status").asRuntimeException();
+    }
+    return history.track(channel);
   }
 
   /** Sends a request to whichever endpoint can serve it. */
@@ -143,7 +169,7 @@ public final class Session implements AutoCloseable {
       return failover.call(
           kind == Kind.WRITE ? Failover.Kind.WRITE : Failover.Kind.IDEMPOTENT,
           current.get(),
-          until.apply(deadline),
+          until.apply(deadline).compose(this::tracked),
           (failed, failure) -> {
             if (failure.getStatus().getCode() != Status.Code.UNAVAILABLE
                 || deadline - System.nanoTime() < TimeUnit.MILLISECONDS.toNanos(5 * RETRY_MILLIS)) {
@@ -290,7 +316,7 @@ public final class Session implements AutoCloseable {
   private void probe(Address endpoint, long deadline, BlockingQueue<Probe> results)
       throws IOException {
     Calls.unary(
-            connection(endpoint).channel(),
+            history.track(connection(endpoint).channel()),
             HealthGrpc.getCheckMethod(),
             HealthCheckRequest.getDefaultInstance(),
             deadline - System.nanoTime())

@@ -17,11 +17,19 @@ record CommandText(CommandSpec spec, Map<String, String> environment) {
     String launcher = environment.getOrDefault("KVORUM_UNDO_COMMAND", "");
     StringBuilder text = new StringBuilder(launcher.isEmpty() ? spec.name() : launcher);
     text.append(key.startsWith("-") ? "" : " " + quote(key));
+    var connection = Stream.of(ConnectionFlag.values()).map(ConnectionFlag::option).toList();
+    return text
+        + options(kept.or(connection::contains))
+        + more
+        + (key.startsWith("-") ? " -- " + quote(key) : "");
+  }
+
+  String options(Predicate<String> kept) {
+    StringBuilder text = new StringBuilder();
     for (var option : spec.commandLine().getParseResult().matchedOptionsSet()) {
       String name = option.longestName();
-      boolean connects = Stream.of(ConnectionFlag.values()).anyMatch(f -> f.option().equals(name));
       boolean secret = name.endsWith("-password") || name.endsWith("-token");
-      if (secret || !(connects || kept.test(name))) {
+      if (secret || !kept.test(name)) {
         continue;
       }
       for (String value : option.originalStringValues()) {
@@ -30,7 +38,7 @@ record CommandText(CommandSpec spec, Map<String, String> environment) {
             " " + name + (Boolean.TRUE.equals(option.getValue()) ? "" : "=" + quote(shown)));
       }
     }
-    return text + more + (key.startsWith("-") ? " -- " + quote(key) : "");
+    return text.toString();
   }
 
   private static String quote(String word) {

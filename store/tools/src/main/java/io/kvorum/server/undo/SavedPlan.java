@@ -1,10 +1,12 @@
 package io.kvorum.server.undo;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.files.CheckedFiles;
 import io.kvorum.server.cli.KeyRange;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -17,13 +19,43 @@ final class SavedPlan {
   Path file;
 
   private String prefix;
+  private long base;
+  private String request;
 
   /** Names the file after its run. Returns false if the given file is not of this run. */
   boolean bindTo(long clusterId, KeyRange target, long base) {
-    CRC32 keys = new CRC32();
-    keys.update(target.key().concat(target.end()).toByteArray());
-    prefix = "kvorum-undo-%x-%x-%x-".formatted(clusterId, keys.getValue(), base);
-    return file == null || String.valueOf(file.getFileName()).matches(prefix + "\\d+\\.plan");
+    this.base = base;
+    prefix = "kvorum-undo-%x-%x-".formatted(clusterId, crc(target.key().concat(target.end())));
+    String name = "%s%x-\\d+\\.plan".formatted(prefix, base);
+    return file == null || String.valueOf(file.getFileName()).matches(name);
+  }
+
+  /**
+   * Adopts the plan that an interrupted run of the same request has left, and returns the base
+   * revision. Other users can write to the directory, so their files do not count.
+   *
+   * @param own a directory of this run beside the plans
+   */
+  long find(Path own, String description, boolean anyBase) throws IOException {
+    request = "%010d".formatted(crc(ByteString.copyFromUtf8(description)));
+    String glob = prefix + (anyBase ? "*" : Long.toHexString(base)) + "-" + request + "*.plan";
+    try (var plans = Files.newDirectoryStream(own.toAbsolutePath().getParent(), glob)) {
+      for (Path plan : plans) {
+        if (file == null
+            && Files.getOwner(plan, LinkOption.NOFOLLOW_LINKS).equals(Files.getOwner(own))
+            && Files.size(plan) > 0) {
+          file = plan;
+          base = Long.parseLong(plan.getFileName().toString().split("-", -1)[4], 16);
+        }
+      }
+    }
+    return base;
+  }
+
+  private static long crc(ByteString bytes) {
+    CRC32 crc = new CRC32();
+    crc.update(bytes.toByteArray());
+    return crc.getValue();
   }
 
   boolean exists() throws IOException {
@@ -35,7 +67,8 @@ final class SavedPlan {
     try (FileChannel written = FileChannel.open(plan, StandardOpenOption.WRITE)) {
       written.force(false);
     }
-    file = exists() ? file : Files.createTempFile(directory, prefix, ".plan").toAbsolutePath();
+    String name = "%s%x-%s".formatted(prefix, base, request);
+    file = exists() ? file : Files.createTempFile(directory, name, ".plan").toAbsolutePath();
     return Files.move(plan, file, StandardCopyOption.ATOMIC_MOVE);
   }
 

@@ -2,6 +2,8 @@ package io.kvorum.server.undo;
 
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Address;
+import io.kvorum.protocol.etcdserverpb.ClusterGrpc;
+import io.kvorum.protocol.etcdserverpb.MemberListRequest;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import io.kvorum.protocol.v1.RevisionAtRequest;
 import io.kvorum.protocol.v1.TimesGrpc;
@@ -10,7 +12,10 @@ import io.kvorum.server.cli.KeyRange;
 import io.kvorum.server.cli.Session;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /** The keys to restore, at one revision. Its time is 0 if it is unknown. */
 record Source(String name, long revision, long timeMillis, Keys keys) {
@@ -30,22 +35,43 @@ record Source(String name, long revision, long timeMillis, Keys keys) {
     var method = TimesGrpc.getRevisionAtMethod();
     String why = "";
     // Each member has its own index of times, and etcd has none.
-    for (Address member : session.endpoints()) {
+    List<Address> members = new ArrayList<>(session.endpoints());
+    Set<Long> asked = new HashSet<>();
+    long cluster = session.header(range).getClusterId();
+    for (int i = 0; i < members.size(); i++) {
+      Address member = members.get(i);
       try {
         var found = session.call(List.of(member), Session.Kind.LINEARIZABLE_READ, method, request);
         long at = found.getRevision();
-        if (at > 0) {
+        if (at > 0 && found.getHeader().getClusterId() == cluster) {
           return new Source(name, at, found.getTimeMillis(), session.keys(range, at)::next);
         }
-        why = found.getUnknownReason();
+        why = at > 0 ? member + " belongs to another cluster" : found.getUnknownReason();
+        asked.add(found.getHeader().getMemberId());
       } catch (StatusRuntimeException | ConnectException failed) {
         why = member + " returns no times (" + failed.getMessage() + ")";
+      }
+      if (i == session.endpoints().size() - 1 && !asked.isEmpty()) {
+        members.addAll(others(session, asked, member.secure()));
       }
     }
     throw new IOException(
         "the revision at --time is unknown because "
             + why
-            + "; give --rev, or a time that kvorum history shows");
+            + "; give --rev with a revision that kvorum history shows");
+  }
+
+  /** Returns the other members' URLs. Credentials that were meant for TLS stay with TLS. */
+  private static List<Address> others(Session session, Set<Long> asked, boolean secure)
+      throws IOException, InterruptedException {
+    var request = MemberListRequest.getDefaultInstance();
+    var list = session.call(Session.Kind.LOCAL_READ, ClusterGrpc.getMemberListMethod(), request);
+    return list.getMembersList().stream()
+        .filter(member -> !asked.contains(member.getID()))
+        .flatMap(member -> member.getClientURLsList().stream())
+        .map(url -> Address.parse(url, secure, false))
+        .filter(address -> address.secure() == secure)
+        .toList();
   }
 
   private static long timeOf(Session session, long at) throws IOException, InterruptedException {

@@ -23,11 +23,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Instant;
-import java.time.ZoneId;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -42,7 +43,7 @@ import picocli.CommandLine.Spec;
 public final class UndoCommand extends ClientCommand {
   private static final int INCOMPLETE = 3;
   private static final Set<String> PINNED =
-      Set.of("--time", "--rev", "--id", "--base-rev", "--apply", "--plan");
+      Set.of("--time", "--rev", "--id", "--base-rev", "--apply", "--plan", "--target", "--hash");
   private static final Set<String> OF_TARGET =
       Set.of("--prefix", "--all-keys", "--leases", "--max-txn-ops", "--scratch");
 
@@ -63,6 +64,12 @@ public final class UndoCommand extends ClientCommand {
 
   @Option(names = "--base-rev", paramLabel = "N", description = "keep writes after this revision")
   private long base;
+
+  @Option(names = "--target", paramLabel = "ID", description = "refuse other clusters")
+  private String expectedTarget;
+
+  @Option(names = "--hash", paramLabel = "HASH", description = "refuse other source data")
+  private String expectedHash;
 
   @Option(names = "--to", paramLabel = "KEY", description = "write to this key or prefix instead")
   private String to;
@@ -87,6 +94,9 @@ public final class UndoCommand extends ClientCommand {
   private ConnectionOptions other;
   private CommandText commands;
   private KeyRange target;
+  private Session.Identity identity;
+  private final CRC32C sourceHash = new CRC32C();
+  private boolean baseGiven;
   private boolean continued;
 
   public UndoCommand(CommandContext shell) {
@@ -120,7 +130,7 @@ public final class UndoCommand extends ClientCommand {
     refuse(
         continued && (!apply || base == 0),
         "use --plan only in the command that an interrupted run has printed");
-    Clock clock = Clock.system(ZoneId.systemDefault());
+    Clock clock = PointInTime.systemClock();
     long millis =
         time == null ? 0 : Math.max(1, PointInTime.parse("--time", time, clock).toEpochMilli());
     KeyRange from = KeyRange.of(key, null, prefix, false);
@@ -128,10 +138,18 @@ public final class UndoCommand extends ClientCommand {
         Session origin = remote ? open(other.given()) : session;
         ScratchDirectory temporary = ScratchDirectory.create(scratch, "undo", shell.err());
         SavedStore store = saved) {
+      identity = session.pin(target);
+      String reached = "cluster " + identity + " at " + session.endpoints();
+      refuse(
+          expectedTarget != null && !expectedTarget.equals(identity.toString()),
+          "this command was printed for another cluster or history than "
+              + reached
+              + "; connect as the preview did, or preview again");
       var header = session.header(target);
       long began = header.getRevision();
       refuse(base > began, "--base-rev is ahead of this cluster, which is at revision " + began);
-      base = base == 0 ? began : base;
+      baseGiven = base > 0;
+      base = baseGiven ? base : began;
       refuse(
           !kept.bindTo(header.getClusterId(), target, base),
           "--plan is not of this cluster, KEY and --base-rev; use the command that its run"
@@ -141,10 +159,14 @@ public final class UndoCommand extends ClientCommand {
           files > 0
               ? store.open(shell, temporary.directory(), from, revision, millis)
               : Source.live(name, origin, from, revision, millis);
+      if (apply) {
+        findPlan(temporary.directory(), source.revision());
+      }
       Instant instant = Instant.ofEpochMilli(source.timeMillis());
       String at =
           source.timeMillis() > 0 ? PointInTime.format(instant, clock.getZone()) : "unknown";
       Report report = new Report(printer, source.revision());
+      report.say("Target: " + reached, "target", identity.toString());
       String chosen = "Source: revision " + source.revision() + " of " + source.name();
       report.say(chosen + ", time " + at, "time", source.timeMillis() > 0 ? at : null);
       restore(
@@ -170,6 +192,15 @@ public final class UndoCommand extends ClientCommand {
     }
   }
 
+  private void findPlan(Path own, long at) throws IOException {
+    String sources = commands.options(name -> name.matches("--from-.*|--cluster"));
+    base = kept.find(own, List.of(identity, key, at, leases, sources).toString(), !baseGiven);
+    if (!continued && kept.file != null) {
+      continued = true;
+      warn("continuing the interrupted run that has saved " + kept.file);
+    }
+  }
+
   private void restore(Session session, Source source, boolean own, Path plan, Report report)
       throws IOException, InterruptedException {
     LaterDeletions deleted = new LaterDeletions(session, target, base);
@@ -180,12 +211,14 @@ public final class UndoCommand extends ClientCommand {
       write(kept.file, session, deleted, report, before, false);
       return;
     }
-    refuse(!deleted.complete, "the writes since --base-rev are compacted or too many; omit it");
+    refuse(
+        baseGiven && !deleted.complete,
+        "the writes since --base-rev are compacted or too many; omit it");
     Planner planner = new Planner(session, base, deleted, leases, own);
     long bytes;
     OutputStream file = apply ? Files.newOutputStream(plan) : OutputStream.nullOutputStream();
     try (OutputStream out = new BufferedOutputStream(file)) {
-      bytes = planner.run(renamed(source.keys()), session.keys(target, now)::next, out, report);
+      bytes = planner.run(renamed(source.keys()), session.keys(target, 0)::next, out, report);
     } catch (StatusRuntimeException failed) {
       if (!kept.exists() || !EtcdError.COMPACTED.is(failed.getStatus())) {
         throw failed;
@@ -193,6 +226,10 @@ public final class UndoCommand extends ClientCommand {
       write(kept.file, session, deleted, report, before, false);
       return;
     }
+    String hash = "%08x".formatted(sourceHash.getValue());
+    refuse(
+        expectedHash != null && !expectedHash.equals(hash),
+        "the source differs from the preview, so nothing was written; preview again");
     long creates = report.count(Action.CREATE);
     long changes = report.count(Action.CHANGE);
     long deletes = report.count(Action.DELETE);
@@ -203,6 +240,7 @@ public final class UndoCommand extends ClientCommand {
     report.say(counts + " (" + mode + ")", "mode", mode);
     if (total > 0 && !(apply && atomic)) {
       String pins = " --rev=" + source.revision() + " --base-rev=" + base + " --apply";
+      pins += " --target=" + identity + " --hash=" + hash;
       if (apply) {
         plan = kept.keep(plan, scratch);
         pins += " --plan=" + ShellWords.quote(plan);
@@ -246,7 +284,7 @@ public final class UndoCommand extends ClientCommand {
         !continued && !writer.lostResponse && made.getMax() - made.getMin() + 1 == made.getCount();
     String first = " --allow-empty --rev=" + (alone ? made.getMin() - 1 : before);
     String last = " --base-rev=" + (alone ? made.getMax() + " --apply" : session.revision(target));
-    String back = commands.of(to, OF_TARGET::contains, first + last);
+    String back = commands.of(to, OF_TARGET::contains, first + last + " --target=" + identity);
     String lead =
         alone ? "undo this run" : "preview undoing all writes to the keys during this run";
     report.say("Done. To " + lead + ":\n  " + back, "undo", back);
@@ -266,6 +304,7 @@ public final class UndoCommand extends ClientCommand {
       if (pair == null) {
         return null;
       }
+      sourceHash.update(pair.toByteArray());
       ByteString moved = head.concat(pair.getKey().substring(length));
       refuse(moved.isEmpty(), "KEY itself would become the empty key; choose another --to");
       return pair.toBuilder().setKey(moved).build();
