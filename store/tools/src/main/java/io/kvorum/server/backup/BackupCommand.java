@@ -7,7 +7,6 @@ import io.kvorum.server.backup.repository.ObjectReference;
 import io.kvorum.server.backup.repository.PublishedBackup;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Command;
@@ -43,7 +42,7 @@ public final class BackupCommand extends ClusterBackupCommand {
   @Override
   protected JsonObject run() throws IOException {
     BackupManifest.Type wanted = type();
-    String name = id == null ? generatedId(Instant.now(), wanted.word()) : id;
+    String name = id == null ? generatedId(now(), wanted.word()) : id;
     if (!name.matches("[A-Za-z0-9_-][A-Za-z0-9._-]{0,127}")) {
       throw new IllegalArgumentException("--id must be 1 to 128 characters of A-Z a-z 0-9 . _ - and must not start with a dot");
     }
@@ -84,7 +83,7 @@ public final class BackupCommand extends ClusterBackupCommand {
     json.addProperty("toTime", manifest.span().toTime().toString());
     json.addProperty("clusterID", manifest.source().clusterId());
     manifest.source().history().ifPresent(history -> json.addProperty("historyID", history.id()));
-    json.addProperty("version", manifest.source().kvorumVersion());
+    json.addProperty("version", manifest.source().release());
     json.addProperty("contentHash", manifest.contentHash().hash());
     json.addProperty("contentHashRevision", manifest.contentHash().revision());
     json.addProperty("contentHashCompactRevision", manifest.contentHash().compactRevision());

@@ -4,14 +4,16 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import io.kvorum.mvcc.FailPoint;
 import io.kvorum.server.backup.repository.ContentCorruptException;
+import io.kvorum.server.backup.repository.PublishedBackup;
 import io.kvorum.server.backup.repository.Repository;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -39,7 +41,7 @@ public final class BackupDeleteCommand extends RepositoryCommand {
   protected JsonObject run() throws IOException {
     Duration period = RetentionOptions.duration("--grace", grace);
     try (Repository repository = Repository.manage(destination.openForWriting(environment, failPoint), destination.settings(failPoint))) {
-      List<String> deleted = new ArrayList<>(repository.delete(id, cascade, period));
+      List<String> deleted = new ArrayList<>(delete(repository, period));
       Repository.Collected collected = collect(repository, period);
       boolean deferred = !deleted.contains(id) && repository.hasBackup(id);
       if (deferred) {
@@ -59,13 +61,23 @@ public final class BackupDeleteCommand extends RepositoryCommand {
     }
   }
 
+  /** The operator limits a cascade to its own deltas. It uses a variable, because older releases would refuse an option. */
+  private List<String> delete(Repository repository, Duration period) throws IOException {
+    String prefix = environment.get("KVORUM_BACKUP_CASCADE_PREFIX");
+    if (!cascade || prefix == null) {
+      return repository.delete(id, cascade, period);
+    }
+    Stream<PublishedBackup> own = repository.backups().backups().stream().filter(backup -> backup.id().startsWith(prefix) || backup.isClosing());
+    return repository.deleteChain(id, own.map(PublishedBackup::id).collect(Collectors.toSet()), period);
+  }
+
   /** The backup is already deleted, so another unreadable manifest only postpones the garbage collection. */
   private Repository.Collected collect(Repository repository, Duration period) throws IOException {
     try {
       return repository.collect(period);
     } catch (ContentCorruptException unreadable) {
       err.println("backup delete: warning: " + unreadable.getMessage());
-      return new Repository.Collected(0, 0, 0, 0, Instant.now());
+      return new Repository.Collected(0, 0, 0, 0, now());
     }
   }
 }

@@ -9,7 +9,6 @@ import io.kvorum.server.backup.repository.Repository;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -74,7 +73,7 @@ public final class BackupPruneCommand extends RepositoryCommand {
         repository.forgetMissingManifests();
       }
       Pruning.Result result =
-          new Pruning(repository, plan, Instant.now())
+          new Pruning(repository, plan, now())
               .run(
                   all -> ChainSelector.oneCluster(all, Optional.ofNullable(cluster), ""),
                   grace,

@@ -15,6 +15,7 @@ import io.kvorum.server.backup.repository.Content;
 import io.kvorum.server.backup.repository.Defect;
 import io.kvorum.server.backup.repository.FolderStore;
 import io.kvorum.server.backup.repository.HistoryBackups;
+import io.kvorum.server.backup.repository.Hole;
 import io.kvorum.server.backup.repository.Kind;
 import io.kvorum.server.backup.repository.ObjectStore;
 import io.kvorum.server.backup.repository.PublishedBackup;
@@ -27,10 +28,13 @@ import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Ships one backup from a member to a repository.
@@ -41,6 +45,7 @@ import java.util.concurrent.atomic.AtomicLong;
  *   <li>A delta becomes a full backup if its chain cannot be restored. In a scheduled run, it also does if a full backup is due, or if no member can continue the chain.
  *   <li>A full backup is refused if the repository holds only other clusters' backups ({@link RepositoryGuard}).
  *   <li>The log goes first, because the member keeps only so much of it while writes go on. Its chunks are cut the same way each time, so one that an interrupted run sent is found by its content.
+ *   <li>If a full backup would leave a {@link Hole}, a delta closes the previous chain. If no member has the log for that, the full backup goes on.
  *   <li>The segments of a full backup follow ({@link SegmentShipping}). The member keeps them for as long as that takes.
  *   <li>The manifest is published last, with the content hash that the member computed meanwhile.
  * </ol>
@@ -61,6 +66,10 @@ final class BackupRun {
   private final Sources sources;
   private List<PublishedBackup> known = List.of();
   private BackupManifest.Type type;
+
+  /** Present if this run is the delta that closes a chain. */
+  private Optional<Chain> closes = Optional.empty();
+
   private final AtomicLong sentBytes = new AtomicLong();
 
   /**
@@ -69,10 +78,11 @@ final class BackupRun {
    * @param schedule present in a scheduled run, whose type is a delta
    * @param shared the user allows a repository that holds only other clusters' backups
    * @param compress the user wants compression, also in a repository that has none yet
+   * @param continuous whether the chains of a history must join
    * @param scratch a directory for the segments on their way
    * @param failPoint {@code backup.run.segment-kept}, {@code backup.run.log-kept}
    */
-  record Settings(BackupManifest.Type type, Optional<FullSchedule> schedule, String id, boolean shared, boolean compress, Path scratch, PrintStream err, FailPoint failPoint) {}
+  record Settings(BackupManifest.Type type, Optional<FullSchedule> schedule, String id, boolean shared, boolean compress, Predicate<HistoryBackups> continuous, Path scratch, PrintStream err, FailPoint failPoint) {}
 
   /** @param objects what the repository keeps its objects in */
   BackupRun(Settings settings, Repository repository, ObjectStore objects, Sources sources) {
@@ -156,8 +166,8 @@ final class BackupRun {
 
   /** Returns the chain that this backup continues, or empty for a full backup. */
   private Optional<Chain> base(String cluster, String historyId, Instant now) throws IOException {
-    if (type == BackupManifest.Type.FULL) {
-      return Optional.empty();
+    if (type == BackupManifest.Type.FULL || closes.isPresent()) {
+      return closes;
     }
     PublishedBackup last = DeltaBase.newest(known, cluster, historyId);
     Defect problem = repository.broken(known).get(last.id());
@@ -195,7 +205,7 @@ final class BackupRun {
     return known.stream()
         .map(PublishedBackup::manifest)
         .filter(manifest -> manifest.type() == BackupManifest.Type.FULL)
-        .max(Comparator.comparing(BackupManifest::completedAt))
+        .reduce((_, newer) -> newer)
         .map(manifest -> manifest.source().memberId())
         .orElse("");
   }
@@ -216,7 +226,7 @@ final class BackupRun {
   }
 
   private PublishedBackup run(Source source) throws IOException {
-    Instant started = Instant.now();
+    Instant started = repository.now();
     DescribeResponse member = source.describe();
     String cluster = MemberIds.hex(member.getHeader().getClusterId());
     if (settings.schedule.isPresent() && member.getLeader() == 0) {
@@ -247,9 +257,11 @@ final class BackupRun {
       if (member.getStandby().getStalled()) {
         settings.err.println("backup: warning: this standby is stalled, so the backup may lack its source's writes of the last " + member.getStandby().getLagMillis() / 1_000 + " seconds; see kvorum standby");
       }
-      BackupManifest manifest = ship(running, chain, started, member.getLeader() != 0);
+      BackupManifest manifest = ship(running, chain, started, member);
       PublishedBackup published = repository.publish(manifest);
-      complete(running, place, source);
+      if (closes.isEmpty()) {
+        complete(running, place, source);
+      }
       return published;
     } catch (BackupException failed) {
       throw DiskFullErrors.ofDestination(failed, objects.location(), member.getSizes().getHistory());
@@ -290,23 +302,31 @@ final class BackupRun {
     }
   }
 
-  private BackupManifest ship(RunningBackup running, Optional<Chain> chain, Instant started, boolean hasLeader) throws IOException {
+  private BackupManifest ship(RunningBackup running, Optional<Chain> chain, Instant started, DescribeResponse member) throws IOException {
     BackupBeginResponse begun = running.begun;
     Optional<PublishedBackup> last = chain.map(Chain::last);
     long fromIndex = last.map(backup -> backup.manifest().span().toIndex()).orElse(begun.getCheckpointIndex());
     long fromRevision = last.map(backup -> backup.manifest().span().toRevision()).orElse(begun.getCheckpointRevision());
+    Optional<HistoryBackups> earlier =
+        HistoryBackups.group(known).stream().filter(group -> chain.isEmpty() && group.history().isPresent() && group.history().equals(history(begun))).findFirst();
+    int timeline = earlier.map(history -> DeltaBase.timeline(history, member, begun, started)).orElse(0);
     BackupManifest.Source source =
         new BackupManifest.Source(
-            MemberIds.hex(begun.getHeader().getClusterId()), MemberIds.hex(begun.getHeader().getMemberId()), begun.getMemberName(), begun.getVersion(),
+            MemberIds.hex(begun.getHeader().getClusterId()), MemberIds.hex(begun.getHeader().getMemberId()), begun.getMemberName(),
+            begun.getVersion() + (timeline == 0 ? "" : BackupManifest.Source.TIMELINE + timeline),
             begun.getFeatureLevel(),
             history(begun));
     LogShipping log = new LogShipping(repository, begun.getIndex() - fromIndex, fromRevision, begun.getRevision(), source.mayHaveBeenStandby(), chain.map(Chain::lastHex).orElse(""), settings);
     running.log(fromIndex + 1, log);
     log.end();
     sentBytes.addAndGet(log.sentBytes());
+    Times times = times(begun, log, last, member.getLeader() != 0);
+    Optional<PublishedBackup> end = earlier.filter(settings.continuous).map(history -> history.chains().getLast().getLast());
+    if (end.isPresent() && Hole.opens(end.get().manifest().span(), fromIndex, times.from)) {
+      close(end.get(), running, started, member);
+    }
     List<BackupManifest.Segment> segments = chain.isPresent() ? List.of() : segments(running);
     Optional<BackupManifest.State> state = chain.isPresent() ? Optional.empty() : Optional.of(state(running));
-    Times times = times(begun, log, last, hasLeader);
     if (!running.hasContentHash()) {
       settings.err.println("backup: waiting for the member's content hash");
     }
@@ -320,7 +340,7 @@ final class BackupRun {
         type,
         source,
         started,
-        Instant.now(),
+        repository.now(),
         new BackupManifest.Span(
             fromIndex, begun.getIndex(), begun.getTerm(), fromRevision, begun.getRevision(), times.from, times.to, Math.max(0, begun.getCompactRevision())),
         new BackupManifest.ContentHash(Integer.toUnsignedLong(hash.getHash()), hash.getHashRevision(), Math.max(0, hash.getCompactRevision())),
@@ -330,6 +350,35 @@ final class BackupRun {
         state,
         bytes,
         sentBytes.get());
+  }
+
+  /** The full backup's state is already frozen, so no checkpoint can come between the two backups. */
+  private void close(PublishedBackup end, RunningBackup running, Instant started, DescribeResponse member) throws IOException {
+    Set<String> taken = known.stream().map(PublishedBackup::id).collect(Collectors.toSet());
+    String id =
+        Stream.iterate(started, time -> time.plusSeconds(1)).map(time -> ClusterBackupCommand.generatedId(time, PublishedBackup.CLOSING)).dropWhile(taken::contains).findFirst().orElseThrow();
+    Settings asDelta = new Settings(BackupManifest.Type.DELTA, Optional.empty(), id, settings.shared, false, settings.continuous, settings.scratch, settings.err, settings.failPoint);
+    BackupRun delta = new BackupRun(asDelta, repository, objects, sources.fresh());
+    try {
+      delta.closes = Optional.of(DeltaBase.endingAt(known, end));
+      try {
+        DeltaBase.check(repository, delta.closes.get(), running);
+        repository.publish(delta.ship(running, delta.closes, started, member));
+      } catch (BackupException failed) {
+        if (failed.reason() != Reason.DELTA_GAP && failed.reason() != Reason.SOURCE_UNAVAILABLE) {
+          throw failed;
+        }
+        // Another member may have the log.
+        delta.known = known;
+        delta.attempts();
+      }
+      settings.err.println("backup: closed the previous chain with delta " + id);
+    } catch (BackupException failed) {
+      if (failed.reason() == Reason.DESTINATION_UNAVAILABLE) {
+        throw failed;
+      }
+      settings.err.println("backup: warning: cannot close the chain of backup " + end.id() + ": " + failed.problem());
+    }
   }
 
   private static Optional<BackupManifest.History> history(BackupBeginResponse begun) {

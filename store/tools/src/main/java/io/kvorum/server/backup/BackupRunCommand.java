@@ -24,11 +24,13 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -89,22 +91,34 @@ public final class BackupRunCommand extends ClusterBackupCommand {
     super("backup run", out, err, environment, failPoint);
   }
 
+  public BackupRunCommand(
+      PrintStream out,
+      PrintStream err,
+      Map<String, String> environment,
+      FailPoint failPoint,
+      InstantSource clock) {
+    this(out, err, environment, failPoint);
+    destination = new DestinationOptions(clock, UnaryOperator.identity());
+  }
+
   /** Sets the metrics of a run that has not succeeded, also of one whose options were refused. */
   public void reportStart() {
-    report(Map.of(Gauge.LAST_RUN, Instant.now().getEpochSecond(), Gauge.RUN_SUCCESS, 0L));
+    report(Map.of(Gauge.LAST_RUN, now().getEpochSecond(), Gauge.RUN_SUCCESS, 0L));
   }
 
   @Override
   protected JsonObject run() throws IOException {
-    Instant now = Instant.now();
+    Instant now = now();
     reportStart();
     FullSchedule schedule = new FullSchedule(RetentionOptions.duration("--full-every", fullEvery));
     Duration verifyAfter = RetentionOptions.duration("--verify-every", verifyEvery);
     PrunePlan plan = retention.plan(schedule::periodStart);
     Duration grace = retention.grace();
-    // The timers of several hosts may fire in the same second.
+    // The timers of several hosts may fire in the same second. Closing deltas have the number 0.
     String name =
-        generatedId(now, "run-" + HexFormat.of().toHexDigits((short) new SecureRandom().nextInt()));
+        generatedId(
+            now,
+            "run-" + HexFormat.of().toHexDigits((short) new SecureRandom().nextInt(1, 1 << 16)));
     JsonObject json =
         take(
             BackupManifest.Type.DELTA,
@@ -146,13 +160,13 @@ public final class BackupRunCommand extends ClusterBackupCommand {
         err.println(
             "backup run: warning: the backups of earlier runs are gone; check whether the"
                 + " destination was emptied or is not mounted");
-        report(Map.of(Gauge.LAST_FOUND_EMPTY, Instant.now().getEpochSecond()));
+        report(Map.of(Gauge.LAST_FOUND_EMPTY, now().getEpochSecond()));
       }
       result.addProperty(
           "verified", !verifyAfter.isZero() && verifyIfDue(repository, backup, verifyAfter));
       report(Map.of(Gauge.LAST_SUCCESS, backup.manifest().completedAt().getEpochSecond()));
       plan.requireClockOfCluster(backup.manifest());
-      Pruning.Result pruned = new Pruning(repository, plan, Instant.now()).run(scope, grace, false);
+      Pruning.Result pruned = new Pruning(repository, plan, now()).run(scope, grace, false);
       result.add("pruned", RetentionOptions.report(pruned, false, line -> tell("%s", line)));
       report(Map.of(Gauge.BROKEN, (long) pruned.broken(), Gauge.RUN_SUCCESS, 1L));
     }
@@ -192,7 +206,7 @@ public final class BackupRunCommand extends ClusterBackupCommand {
                   .orElse(List.of());
       Pruning.Result pruned;
       try {
-        pruned = new Pruning(repository, plan, Instant.now()).run(scope, grace, false);
+        pruned = new Pruning(repository, plan, now()).run(scope, grace, false);
       } catch (BackupException refused) {
         throw new BackupException(
             refused.reason(),
@@ -209,7 +223,7 @@ public final class BackupRunCommand extends ClusterBackupCommand {
       PrunePlan least =
           new PrunePlan(new RetentionPolicy(1, Optional.empty()), time -> time, false);
       if (!enough
-          && new Pruning(repository, least, Instant.now())
+          && new Pruning(repository, least, now())
                   .run(scope, Duration.ZERO, true)
                   .collected()
                   .objects()
@@ -265,8 +279,9 @@ public final class BackupRunCommand extends ClusterBackupCommand {
     Selection selection = Selection.of(repository, backup.id(), false, null, 0, null, err);
     Optional<Instant> last =
         repository.verifiedAt(selection.chain().backups()).values().stream()
+            .filter(time -> time.isBefore(now().plus(PrunePlan.CLOCK_SKEW_MAX)))
             .max(Comparator.naturalOrder());
-    if (last.isPresent() && last.get().plus(after).isAfter(Instant.now())) {
+    if (last.isPresent() && last.get().plus(after).isAfter(now())) {
       report(Map.of(Gauge.LAST_VERIFIED, last.get().getEpochSecond()));
       return false;
     }
@@ -280,7 +295,7 @@ public final class BackupRunCommand extends ClusterBackupCommand {
       throw failed;
     }
     repository.noteVerification(backup, true);
-    report(Map.of(Gauge.LAST_VERIFIED, Instant.now().getEpochSecond()));
+    report(Map.of(Gauge.LAST_VERIFIED, now().getEpochSecond()));
     return true;
   }
 

@@ -6,6 +6,8 @@ import io.kvorum.client.ConnectionSettings;
 import io.kvorum.mvcc.FailPoint;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupManifest;
+import io.kvorum.server.backup.repository.HistoryBackups;
+import io.kvorum.server.backup.repository.Hole;
 import io.kvorum.server.backup.repository.ObjectStore;
 import io.kvorum.server.backup.repository.PublishedBackup;
 import io.kvorum.server.backup.repository.Repository;
@@ -17,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -36,6 +39,8 @@ abstract class ClusterBackupCommand extends RepositoryCommand {
   private static final String SHARED = "KVORUM_ALLOW_SHARED_REPOSITORY";
 
   private static final String COMPRESS = "KVORUM_BACKUP_COMPRESS";
+
+  private static final String CLOSE_CHAIN = "KVORUM_BACKUP_CLOSE_CHAIN";
 
   private ConnectionOptions source;
 
@@ -141,6 +146,7 @@ abstract class ClusterBackupCommand extends RepositoryCommand {
                     name,
                     allowed,
                     compressed,
+                    this::isContinuous,
                     temporary.directory(),
                     err,
                     failPoint);
@@ -149,11 +155,40 @@ abstract class ClusterBackupCommand extends RepositoryCommand {
           tell(backup);
           JsonObject json = BackupCommand.json(backup);
           extendLocks(repository, name, json);
+          describeChain(repository, backup, json);
           followUp.run(repository, backup, json);
           return json;
         } catch (IOException failed) {
           followUp.recover(repository, sources, failed);
         }
+      }
+    }
+  }
+
+  private boolean isContinuous(HistoryBackups history) {
+    String wanted = environment.get(CLOSE_CHAIN);
+    return wanted == null ? history.isContinuous() : Boolean.parseBoolean(wanted);
+  }
+
+  /** Reads the repository, so that a repeated command gives the same result. */
+  private void describeChain(Repository repository, PublishedBackup backup, JsonObject json)
+      throws IOException {
+    if (backup.manifest().previous().isPresent()) {
+      json.addProperty("full", repository.chain(backup.id()).full().id());
+      return;
+    }
+    for (HistoryBackups history : HistoryBackups.group(repository.backups().backups())) {
+      Hole hole = Hole.in(history).get(backup.id());
+      if (hole != null && isContinuous(history)) {
+        hole.addTo(json);
+        err.println("backup: warning: " + hole.text());
+      } else if (history.backups().contains(backup)) {
+        history.chains().stream()
+            .takeWhile(chain -> !chain.contains(backup))
+            .map(List::getLast)
+            .reduce((_, newer) -> newer)
+            .filter(PublishedBackup::isClosing)
+            .ifPresent(delta -> json.addProperty("closingDelta", delta.id()));
       }
     }
   }

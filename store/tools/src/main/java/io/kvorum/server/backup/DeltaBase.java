@@ -1,6 +1,7 @@
 package io.kvorum.server.backup;
 
 import io.kvorum.protocol.v1.BackupBeginResponse;
+import io.kvorum.protocol.v1.DescribeResponse;
 import io.kvorum.raft.Entry;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
@@ -11,6 +12,7 @@ import io.kvorum.server.backup.repository.PublishedBackup;
 import io.kvorum.server.backup.repository.Repository;
 import io.kvorum.server.backup.service.ChainMarks;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -31,7 +33,8 @@ final class DeltaBase {
   private DeltaBase() {}
 
   /**
-   * Returns the newest backup that may be of the member's history.
+   * Returns the end of the newest chain that may be of the member's history. An older chain can
+   * reach further, if a delta ran beside the full backup.
    *
    * @param historyId empty if the member has none
    * @throws BackupException {@code DELTA_GAP}
@@ -42,7 +45,7 @@ final class DeltaBase {
     Optional<PublishedBackup> newest =
         groups.stream()
             .filter(group -> group.mayBeOf(clusterId, historyId))
-            .flatMap(group -> group.backups().stream())
+            .map(group -> group.chains().getLast().getLast())
             .max(BY_COMPLETION);
     if (newest.isEmpty()) {
       boolean sameId = groups.stream().anyMatch(group -> group.clusterId().equals(clusterId));
@@ -81,7 +84,7 @@ final class DeltaBase {
     BackupBeginResponse begun = running.begun;
     String last = chain.last().id();
     BackupManifest.Span end = chain.last().manifest().span();
-    if (begun.getRevision() < end.toRevision()) {
+    if (begun.getRevision() < end.toRevision() || begun.getIndex() < end.toIndex()) {
       throw otherHistory(last);
     }
     String memberId = begun.getHistoryId();
@@ -105,6 +108,22 @@ final class DeltaBase {
         throw otherHistory(last);
       }
     }
+  }
+
+  /**
+   * Returns the timeline of a full backup. It is a new one if the backup would otherwise seem older
+   * than an existing one: the disks were rolled back, or only a wrong clock tells the two apart. A
+   * member without a leader may really be outdated.
+   */
+  static int timeline(
+      HistoryBackups history, DescribeResponse member, BackupBeginResponse begun, Instant now) {
+    BackupManifest full = history.chains().getLast().getFirst().manifest();
+    BackupManifest.Span end = history.backups().getLast().manifest().span();
+    boolean seemsOlder =
+        begun.getTerm() < end.term()
+            || Math.max(member.getLastIndex(), begun.getIndex()) < end.toIndex()
+            || (begun.getIndex() == full.span().toIndex() && full.completedAt().isAfter(now));
+    return full.source().timeline() + (seemsOlder && member.getLeader() != 0 ? 1 : 0);
   }
 
   private static Entry memberEntry(RunningBackup running, long index, String backup)

@@ -19,6 +19,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -38,10 +39,22 @@ public final class DestinationOptions {
 
   @Mixin private BucketOptions bucket;
 
-  public DestinationOptions() {}
+  final InstantSource clock;
+  private final UnaryOperator<ObjectStore> storage;
+
+  public DestinationOptions() {
+    this(InstantSource.system(), UnaryOperator.identity());
+  }
+
+  /** @param storage wraps or replaces the store that the options name */
+  DestinationOptions(InstantSource clock, UnaryOperator<ObjectStore> storage) {
+    this.clock = clock;
+    this.storage = storage;
+  }
 
   /** For a command that has its own names for these options. */
   public DestinationOptions(String destination, Path keyFile, BucketOptions bucket) {
+    this();
     this.destination = destination;
     this.keyFile = keyFile;
     this.bucket = bucket;
@@ -59,7 +72,7 @@ public final class DestinationOptions {
    */
   public ObjectStore open(Map<String, String> environment, FailPoint failPoint) throws IOException {
     Optional<Instant> time = Optional.ofNullable(asOf).map(text -> PointInTime.parse("--as-of", text, PointInTime.systemClock()));
-    ObjectStore store = Destination.parse(RepositoryLocation.parse(destination).root(), bucket.with(environment), failPoint);
+    ObjectStore store = storage.apply(Destination.parse(RepositoryLocation.parse(destination).root(), bucket.with(environment), failPoint));
     return time.isPresent() ? EarlierVersions.of(store, time.get()) : store;
   }
 
@@ -106,6 +119,6 @@ public final class DestinationOptions {
 
   /** @throws IllegalArgumentException when the limit is negative */
   public Settings settings(FailPoint failPoint) {
-    return new Settings(RateLimit.of(throttle), InstantSource.system(), new SecureRandom(), failPoint, bucket.flags());
+    return new Settings(RateLimit.of(throttle), clock, new SecureRandom(), failPoint, bucket.flags());
   }
 }

@@ -4,6 +4,7 @@ import com.google.gson.JsonObject;
 import io.kvorum.server.backup.repository.BackupException;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -55,6 +56,10 @@ public abstract class RepositoryCommand implements Callable<Integer> {
 
   /** As {@link ResultOptions.Work#run}. */
   protected abstract JsonObject run() throws IOException;
+
+  final Instant now() {
+    return destination.clock.instant();
+  }
 
   /** A line for people, who get none beside a JSON object. */
   protected final void tell(String format, Object... arguments) {

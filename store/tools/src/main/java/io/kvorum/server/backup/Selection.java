@@ -11,6 +11,7 @@ import io.kvorum.server.backup.repository.Repository;
 import io.kvorum.server.backup.repository.Target;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
@@ -57,6 +58,10 @@ public record Selection(Chain chain, Target target, HistoryBackups history, int 
     Optional<PublishedBackup> foreign = chain.firstForeignDelta();
     if (foreign.isPresent()) {
       throw Restoring.mixed(foreign.get(), "it has more revisions than log entries");
+    }
+    PublishedBackup byClock = history.backups().stream().max(Comparator.comparing(backup -> backup.manifest().completedAt())).orElseThrow();
+    if (id == null && target instanceof Target.Latest && !chain.backups().contains(byClock) && byClock.manifest().startedAt().isAfter(chain.last().manifest().completedAt())) {
+      err.println("warning: backup " + chain.last().id() + " is the newest by its log, but backup " + byClock.id() + " has a later time; if no clock was wrong, check backup list and choose with --id");
     }
     return new Selection(chain, target, history, listing.damaged().size());
   }

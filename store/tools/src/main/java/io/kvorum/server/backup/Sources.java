@@ -106,6 +106,11 @@ final class Sources {
     }
   }
 
+  /** Returns the same members, of which none has failed yet. */
+  Sources fresh() {
+    return new Sources(cluster, limits, err);
+  }
+
   /** It failed; the others come first from now on. */
   void failed(Source source) {
     failed.add(source.endpoint);

@@ -14,21 +14,27 @@ import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
+import io.kvorum.server.backup.repository.BackupFailPoints;
+import io.kvorum.server.backup.repository.ObjectStore;
 import io.kvorum.server.offline.RestoreCommand;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.PrintWriter;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 
@@ -43,6 +49,12 @@ public final class BackupWorld {
 
   /** Of {@code backup}. */
   public Map<String, String> environment = Map.of();
+
+  /** The clock of the commands, and of the directory's files. */
+  public InstantSource clock = InstantSource.system();
+
+  /** Wraps or replaces the directory. */
+  public UnaryOperator<ObjectStore> storage = UnaryOperator.identity();
 
   private final List<String> more;
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -66,18 +78,19 @@ public final class BackupWorld {
     PrintStream stdout = new PrintStream(out, true, UTF_8);
     PrintStream stderr = new PrintStream(err, true, UTF_8);
     int words = arguments[1].startsWith("-") ? 1 : 2;
-    CommandLine line =
-        new CommandLine(
+    RepositoryCommand command =
             switch (String.join(" ", Arrays.copyOf(arguments, words))) {
-              case "backup" -> new BackupCommand(stdout, stderr, environment, point -> failPoint.reached(point));
-              case "backup list" -> new BackupListCommand(stdout, stderr, Map.of());
-              case "backup delete" -> new BackupDeleteCommand(stdout, stderr, Map.of(), point -> {});
-              case "backup run" -> new BackupRunCommand(stdout, stderr, environment, point -> failPoint.reached(point));
-              case "backup prune" -> new BackupPruneCommand(stdout, stderr, Map.of(), point -> failPoint.reached(point));
+              case "backup" -> new BackupCommand(stdout, stderr, environment, this::reached);
+              case "backup list" -> new BackupListCommand(stdout, stderr, environment);
+              case "backup delete" -> new BackupDeleteCommand(stdout, stderr, environment, this::stamp);
+              case "backup run" -> new BackupRunCommand(stdout, stderr, environment, this::reached);
+              case "backup prune" -> new BackupPruneCommand(stdout, stderr, Map.of(), this::reached);
               case "restore" -> new RestoreCommand(stdout, stderr, Map.of());
               case "verify" -> new VerifyCommand(stdout, stderr, Map.of());
               default -> throw new IllegalArgumentException(arguments[0]);
-            });
+            };
+    command.destination = new DestinationOptions(clock, storage);
+    CommandLine line = new CommandLine(command);
     line.setErr(new PrintWriter(stderr, true, UTF_8));
     List<String> all = new ArrayList<>(Arrays.asList(arguments).subList(words, arguments.length));
     all.add("--destination=" + destination);
@@ -87,6 +100,23 @@ public final class BackupWorld {
     assertThat(found).as(String.join(" ", arguments) + "\n" + out.toString(UTF_8) + err.toString(UTF_8)).isEqualTo(code);
     String[] lines = out.toString(UTF_8).split("\n");
     return JsonParser.parseString(lines[lines.length - 1]).getAsJsonObject();
+  }
+
+  private void reached(String point) {
+    stamp(point);
+    failPoint.reached(point);
+  }
+
+  private void stamp(String point) {
+    if (point.equals(BackupFailPoints.FOLDER_BEFORE_RENAME) && !clock.equals(InstantSource.system())) {
+      try {
+        for (Path file : files(".partial")) {
+          Files.setLastModifiedTime(file, FileTime.from(clock.instant()));
+        }
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
   }
 
   /** Copies one of the repositories in {@code mixed-chains}, which tests of other modules read from a jar. */

@@ -21,6 +21,7 @@ import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.BackupManifest.Type;
 import io.kvorum.server.backup.repository.Content;
 import io.kvorum.server.backup.repository.FolderStore;
+import io.kvorum.server.backup.repository.HistoryBackups;
 import io.kvorum.server.backup.repository.Kind;
 import io.kvorum.server.backup.repository.ObjectReference;
 import io.kvorum.server.backup.repository.PrunePlan;
@@ -110,7 +111,15 @@ class FailedCallsTest {
     Cluster cluster = Cluster.of(List.of(member.url), Tls.DEFAULT, new Credentials.Nobody());
     var settings =
         new BackupRun.Settings(
-            type, Optional.empty(), id, false, false, home, QUIET, FailPoint.NONE);
+            type,
+            Optional.empty(),
+            id,
+            false,
+            false,
+            HistoryBackups::isContinuous,
+            home,
+            QUIET,
+            FailPoint.NONE);
     new BackupRun(
             settings, open(home), store(home), new Sources(cluster, ConnectionLimits.NONE, QUIET))
         .run();

@@ -7,6 +7,7 @@ import io.kvorum.server.runtime.LoneMember;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -34,6 +35,8 @@ class FullDestinationTest {
   void fillDestination() throws Exception {
     shell("mkdir disk && mount -t tmpfs -o size=8m kvorum-test disk");
     world = new BackupWorld(temp.resolve("disk/backups"));
+    // Whether a restart makes a closing delta necessary depends on the leader's own entries.
+    world.environment = Map.of("KVORUM_BACKUP_CLOSE_CHAIN", "false");
     scratch = temp;
     member = new LoneMember(temp.resolve("data"));
     BackupWorld.put(member.channel, "large", 1_000_000);

@@ -15,6 +15,7 @@ import io.kvorum.server.backup.repository.BackupManifest.Previous;
 import io.kvorum.server.backup.repository.BackupManifest.Span;
 import io.kvorum.server.backup.repository.Chain;
 import io.kvorum.server.backup.repository.FolderStore;
+import io.kvorum.server.backup.repository.HistoryBackups;
 import io.kvorum.server.backup.repository.PrunePlan;
 import io.kvorum.server.backup.repository.PublishedBackup;
 import io.kvorum.server.backup.repository.RateLimit;
@@ -114,6 +115,7 @@ class RestoreTimeTest {
               old.id(),
               false,
               false,
+              HistoryBackups::isContinuous,
               temp,
               new PrintStream(OutputStream.nullOutputStream()),
               FailPoint.NONE);

@@ -91,6 +91,22 @@ class RolledBackDiskTest {
   }
 
   @Test
+  void theBackupsAfterARollbackAreTheNewestAlthoughTheirLogIsShorter() throws Exception {
+    cloneDisk();
+    try (var member = address.start(temp.resolve("a"))) {
+      put(member, "old", 30);
+      backup(0, "old", "full");
+    }
+    try (var member = address.start(temp.resolve("b"))) {
+      put(member, "new", 1);
+      assertThat(backup(0, "new", "full").get("version").getAsString()).doesNotContain("timeline");
+      backup(0, "newer", "full");
+      assertThat(backup(0, "delta", "delta").get("previous").getAsString()).isEqualTo("newer");
+    }
+    assertThat(restore(0, "--latest").get("id").getAsString()).isEqualTo("delta");
+  }
+
+  @Test
   void overlappingChainsOfOneDiskNeedNoChoice() throws Exception {
     try (var member = address.start(temp.resolve("a"))) {
       put(member, "a", 3);

@@ -80,6 +80,21 @@ public record BackupManifest(
   public record Source(String clusterId, String memberId, String memberName, String kvorumVersion, int featureLevel, Optional<History> history) {
     private static final int STANDBY_FEATURE_LEVEL = 4;
 
+    /** Follows the version in a full backup, because older releases refuse a new field. */
+    public static final String TIMELINE = "+timeline.";
+
+    /** Counts how often the log alone could not show that a full backup was the newest, as after a rollback of the disks. */
+    public int timeline() {
+      int at = kvorumVersion.indexOf(TIMELINE);
+      String number = at < 0 ? "" : kvorumVersion.substring(at + TIMELINE.length());
+      return at >= 0 && number.matches("[0-9]{1,9}") ? Integer.parseInt(number) : 0;
+    }
+
+    /** The version without the timeline. */
+    public String release() {
+      return kvorumVersion.replace(TIMELINE + timeline(), "");
+    }
+
     /** Whether the cluster may have been a standby or have batched its expiries, so that one entry of its log can make any number of revisions. */
     public boolean mayHaveBeenStandby() {
       return featureLevel >= STANDBY_FEATURE_LEVEL;

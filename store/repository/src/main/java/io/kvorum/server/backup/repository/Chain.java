@@ -8,6 +8,7 @@ import io.kvorum.server.backup.repository.BackupManifest.Span;
 import io.kvorum.server.backup.repository.BackupManifest.Type;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -166,15 +167,19 @@ public record Chain(List<PublishedBackup> backups) {
    * @throws BackupException {@code NOT_FOUND} when none reaches it, with the ranges that there are
    */
   public static Chain reaching(Collection<PublishedBackup> backups, Target target) throws BackupException {
-    List<Chain> chains = new ArrayList<>();
-    for (PublishedBackup full : backups) {
-      if (full.manifest().type() == Type.FULL) {
-        chains.addAll(from(full, backups));
-      }
-    }
+    List<Chain> chains = covering(backups, new Target.Latest());
+    Comparator<PublishedBackup> byLog = new BackupOrder(List.copyOf(backups)).byLog();
+    Comparator<Chain> newer =
+        switch (target) {
+          case Target.Latest _ -> Comparator.comparing(Chain::last, byLog);
+          case Target.AtRevision _ -> Comparator.comparing(Chain::full, byLog);
+          // A wrong clock stretches a chain over the times of others, so the nearest start decides.
+          case Target.AtTime _ -> Comparator.comparing((Chain chain) -> chain.from().fromTime()).thenComparing(Chain::full, byLog);
+        };
+    Set<History> seen = new HashSet<>();
     Optional<Chain> best = Optional.empty();
-    for (Chain chain : chains) {
-      if (chain.covers(target) && (best.isEmpty() || chain.isBetter(best.get(), target))) {
+    for (Chain chain : chains.stream().sorted(newer.thenComparing(Chain::last, byLog).reversed()).toList()) {
+      if (chain.covers(target) && chain.history().map(seen::add).orElse(true) && (best.isEmpty() || chain.isBetter(best.get(), target))) {
         best = Optional.of(chain);
       }
     }
@@ -217,6 +222,7 @@ public record Chain(List<PublishedBackup> backups) {
     return ended;
   }
 
+  /** Compares chains that no history id joins, so that their logs may be unrelated. */
   private boolean isBetter(Chain other, Target target) {
     int further = Long.compare(to().toIndex(), other.to().toIndex());
     int later = last().manifest().completedAt().compareTo(other.last().manifest().completedAt());

@@ -24,7 +24,7 @@ public final class ChainSelector {
   /**
    * Returns the best chain that reaches the target.
    *
-   * @param backups in order of completion
+   * @param backups from old to new
    * @param cluster a cluster id or a history id that limits the choice
    * @throws IllegalArgumentException if the user has to choose
    * @throws BackupException {@code NOT_FOUND}

@@ -3,7 +3,6 @@ package io.kvorum.server.backup.repository;
 import io.kvorum.server.backup.repository.BackupManifest.History;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,7 +13,7 @@ import java.util.Optional;
  * The backups of one history of one cluster. A backup without a history id belongs to the history
  * that another backup of its chain names. The remaining ones form one group per cluster id.
  *
- * @param backups in order of completion, never empty
+ * @param backups in their {@link BackupOrder}, never empty
  */
 public record HistoryBackups(
     String clusterId, Optional<History> history, List<PublishedBackup> backups) {
@@ -25,22 +24,25 @@ public record HistoryBackups(
 
   private record Key(String clusterId, Optional<History> history) {}
 
-  /** Groups backups that are in order of completion. The group that began first comes first. */
+  /** Groups backups that are ordered from old to new. The group that began first comes first. */
   public static List<HistoryBackups> group(List<PublishedBackup> backups) {
-    Map<String, String> fullOf = fullBackupIds(backups);
+    BackupOrder order = new BackupOrder(backups);
     Map<String, History> historyOfChain = new HashMap<>();
     for (PublishedBackup backup : backups) {
       Optional<History> named = backup.manifest().source().history();
-      named.ifPresent(history -> historyOfChain.putIfAbsent(fullOf.get(backup.id()), history));
+      named.ifPresent(history -> historyOfChain.putIfAbsent(order.root(backup).id(), history));
     }
     Map<Key, List<PublishedBackup>> groups = new LinkedHashMap<>();
     for (PublishedBackup backup : backups) {
       Key key =
           new Key(
               backup.manifest().source().clusterId(),
-              Optional.ofNullable(historyOfChain.get(fullOf.get(backup.id()))));
+              Optional.ofNullable(historyOfChain.get(order.root(backup).id())));
       groups.computeIfAbsent(key, _ -> new ArrayList<>()).add(backup);
     }
+    groups.forEach(
+        (key, group) ->
+            group.sort(key.history().isPresent() ? order.byLog() : BackupOrder.BY_CLOCK));
     return groups.entrySet().stream()
         .map(e -> new HistoryBackups(e.getKey().clusterId(), e.getKey().history(), e.getValue()))
         .toList();
@@ -54,23 +56,17 @@ public record HistoryBackups(
         .orElseThrow();
   }
 
-  /** Maps each backup to the first one of its chain that exists. */
-  private static Map<String, String> fullBackupIds(List<PublishedBackup> backups) {
-    Map<String, PublishedBackup> byId = new HashMap<>();
-    backups.forEach(backup -> byId.put(backup.id(), backup));
-    Map<String, String> fullOf = new HashMap<>();
-    for (PublishedBackup backup : backups) {
-      List<String> path = new ArrayList<>();
-      PublishedBackup at = backup;
-      // The limit on the path's size ends the loop if manifests refer to each other in a cycle.
-      while (at != null && !fullOf.containsKey(at.id()) && path.size() < backups.size()) {
-        path.add(at.id());
-        at = at.manifest().previous().map(previous -> byId.get(previous.id())).orElse(null);
-      }
-      String full = at == null ? path.getLast() : fullOf.getOrDefault(at.id(), at.id());
-      path.forEach(id -> fullOf.put(id, full));
-    }
-    return fullOf;
+  /** Returns the backups of each chain, with the chains in the order of their full backups. */
+  public List<List<PublishedBackup>> chains() {
+    return BackupOrder.chains(backups);
+  }
+
+  /** Returns whether deltas or runs of the timer show that the user wants chains to join. */
+  public boolean isContinuous() {
+    return backups.stream()
+        .filter(backup -> !backup.isClosing())
+        .anyMatch(
+            backup -> backup.manifest().previous().isPresent() || backup.id().contains("Z-run-"));
   }
 
   /** Returns the history id, or the empty string. */
@@ -120,17 +116,11 @@ public record HistoryBackups(
   }
 
   private Instant from() {
-    return backups.stream()
-        .map(backup -> backup.manifest().span().fromTime())
-        .min(Comparator.naturalOrder())
-        .orElseThrow();
+    return backups.getFirst().manifest().span().fromTime();
   }
 
   private Instant to() {
-    return backups.stream()
-        .map(backup -> backup.manifest().span().toTime())
-        .max(Comparator.naturalOrder())
-        .orElseThrow();
+    return backups.getLast().manifest().span().toTime();
   }
 
   /** Returns the ids as messages show them. */

@@ -14,6 +14,8 @@ import java.io.Serial;
 import java.io.UncheckedIOException;
 import java.security.DigestInputStream;
 import java.security.MessageDigest;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -60,12 +62,9 @@ public final class Manifests {
   /** So many manifests are read before the search for a chain looks at them. */
   private static final int BATCH = 32;
 
-  private static final Comparator<PublishedBackup> BY_COMPLETION =
-      Comparator.comparing((PublishedBackup backup) -> backup.manifest().completedAt()).thenComparing(PublishedBackup::id);
-
   private final ObjectStore store;
   private final Optional<EncryptionKey> key;
-  private final List<String> flags;
+  private final Settings settings;
   private final ManifestListing listing;
 
   /** What was read: a manifest is written once, so an object that looks the same is the same. */
@@ -89,7 +88,7 @@ public final class Manifests {
   Manifests(ObjectStore store, Optional<EncryptionKey> key, Settings settings) {
     this.store = store;
     this.key = key;
-    this.flags = settings.flags();
+    this.settings = settings;
     this.listing = new ManifestListing(store);
   }
 
@@ -323,16 +322,26 @@ public final class Manifests {
   }
 
   Chain chain(String id) throws IOException {
-    return Chain.endingAt(backTo(_ -> id).backups(), id);
+    // A deletion begins at the end of a chain, so only the last manifest is read again.
+    Map<String, PublishedBackup> byHash = new HashMap<>();
+    read.values().forEach(backup -> byHash.put(backup.sha256(), backup));
+    List<PublishedBackup> path = new ArrayList<>();
+    for (PublishedBackup at = find(id).orElse(null); at != null; at = at.manifest().previous().map(previous -> byHash.get(previous.sha256())).orElse(null)) {
+      path.add(at);
+    }
+    return Chain.endingAt(reachesFull(path, id) ? path : backTo(_ -> id).backups(), id);
   }
 
   /** Reads from new to old, until the chain of the chosen backup is complete. */
   private Listing backTo(Function<List<PublishedBackup>, String> chosen) throws IOException {
     List<StoredObject> objects = stored(PREFIX).stream().sorted(Comparator.comparing(StoredObject::modified).reversed()).toList();
-    for (int count = BATCH; count < objects.size(); count += BATCH) {
+    // A wrong clock may have put an old chain first, so the manifests from the future do not count.
+    Instant now = settings.clock().instant();
+    int future = (int) objects.stream().filter(object -> object.modified().isAfter(now)).count();
+    for (int count = future + BATCH; count < objects.size(); count += Math.max(BATCH, count / 4)) {
       Listing listing = load(objects.subList(0, count));
       // Equal times do not tell which manifest is the newest.
-      boolean restIsOlder = objects.get(count).modified().isBefore(objects.getFirst().modified());
+      boolean restIsOlder = objects.get(count).modified().isBefore(objects.get(future).modified());
       if (restIsOlder && !listing.backups().isEmpty() && reachesFull(listing.backups(), chosen.apply(listing.backups()))) {
         return listing;
       }
@@ -354,7 +363,8 @@ public final class Manifests {
     Map<String, String> damaged = new TreeMap<>();
     List<StoredObject> unread = objects.stream().filter(object -> !read.containsKey(object)).toList();
     forEach(unread, this::remedy, this::cache).forEach((name, why) -> damaged.put(idOf(name).orElseThrow(), why));
-    return new Listing(objects.stream().map(read::get).filter(Objects::nonNull).sorted(BY_COMPLETION).toList(), damaged);
+    List<PublishedBackup> backups = objects.stream().map(read::get).filter(Objects::nonNull).sorted(BackupOrder.BY_CLOCK).toList();
+    return new Listing(BackupOrder.merge(HistoryBackups.group(backups)), damaged);
   }
 
   private String remedy(String id) {
@@ -363,7 +373,7 @@ public final class Manifests {
 
   /** Returns a subcommand of {@code kvorum backup} for this repository, as a user can paste it. */
   String command(String words) {
-    return ("kvorum backup " + words + " --destination " + ShellWords.quote(store.location()) + " " + ShellWords.join(flags)).strip();
+    return ("kvorum backup " + words + " --destination " + ShellWords.quote(store.location()) + " " + ShellWords.join(settings.flags())).strip();
   }
 
   /** The objects that a manifest names, with their sizes before encryption. */

@@ -3,11 +3,9 @@ package io.kvorum.server.backup.repository;
 import io.kvorum.client.retention.ChainRetention;
 import io.kvorum.client.retention.RetentionPolicy;
 import io.kvorum.server.backup.repository.BackupException.Reason;
-import io.kvorum.server.backup.repository.BackupManifest.Previous;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -15,6 +13,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
@@ -25,11 +24,11 @@ import java.util.regex.Pattern;
  * <ol>
  *   <li>{@code keepLast} counts chains. A chain with a broken backup displaces no other one.
  *   <li>{@code keepFor} covers a chain as long as it covers its newest backup.
- *   <li>A backup that the user has named, or whose time is in the future, is kept and does not
- *       count.
+ *   <li>A backup that the user has named is kept and does not count. The same holds for one from
+ *       the future, until the log shows a later one.
  *   <li>{@link ChainRetention} protects the newest backups.
- *   <li>Each history keeps the backup that reaches furthest in its log, which no clock decides. If
- *       all are broken, it keeps a broken one, whose files may only be unmounted.
+ *   <li>Each history keeps its newest backup by the clock, and the one that reaches furthest in its
+ *       log. If all are broken, it keeps a broken one, whose files may only be unmounted.
  * </ol>
  *
  * @param periodStart returns the scheduled time of a full backup at or before an instant
@@ -42,9 +41,6 @@ public record PrunePlan(
 
   private static final Pattern GENERATED_ID =
       Pattern.compile("[0-9]{8}T[0-9]{6}Z-(full|delta|run-[0-9a-f]{4})");
-  private static final Comparator<PublishedBackup> BY_AGE =
-      Comparator.comparing((PublishedBackup backup) -> backup.manifest().completedAt())
-          .thenComparing(PublishedBackup::id);
 
   /**
    * Returns the backups to delete, in the order of their deletion.
@@ -56,34 +52,44 @@ public record PrunePlan(
     Map<String, String> historyOf = new HashMap<>();
     histories.forEach(
         history -> history.backups().forEach(backup -> historyOf.put(backup.id(), history.name())));
-    List<PublishedBackup> backups =
-        histories.stream().flatMap(history -> history.backups().stream()).sorted(BY_AGE).toList();
+    List<PublishedBackup> backups = BackupOrder.merge(histories);
+    Map<String, Instant> corrected = new HashMap<>();
+    histories.forEach(history -> corrected.putAll(correctedTimes(history.backups(), now)));
+    Function<PublishedBackup, Instant> completed =
+        backup -> corrected.getOrDefault(backup.id(), backup.manifest().completedAt());
     Predicate<PublishedBackup> usable = backup -> !unusable.contains(backup.id());
     Predicate<PublishedBackup> future =
-        backup -> backup.manifest().completedAt().isAfter(now.plus(CLOCK_SKEW_MAX));
+        backup -> completed.apply(backup).isAfter(now.plus(CLOCK_SKEW_MAX));
     Predicate<PublishedBackup> exempt = future.or(this::isExemptByName);
-    List<List<PublishedBackup>> chains = chains(backups);
+    List<List<PublishedBackup>> chains = BackupOrder.chains(backups);
     Set<PublishedBackup> covered = new HashSet<>();
     policy
         .last(
             chains.reversed(),
             chain -> chain.stream().allMatch(usable) && !exempt.test(chain.getFirst()),
-            chain -> chain.getFirst().manifest().startedAt(),
+            chain ->
+                corrected.getOrDefault(
+                    chain.getFirst().id(), chain.getFirst().manifest().startedAt()),
             periodStart)
         .forEach(covered::addAll);
     Comparator<PublishedBackup> byProgress =
         Comparator.comparing(usable::test)
             .thenComparingLong(backup -> backup.manifest().span().toIndex())
-            .thenComparing(BY_AGE);
-    histories.forEach(history -> covered.add(Collections.max(history.backups(), byProgress)));
+            .thenComparing(new BackupOrder(backups).byLog());
+    for (HistoryBackups history : histories) {
+      covered.add(Collections.max(history.backups(), byProgress));
+      // An older release starts no timeline after a rollback of the disks.
+      history.backups().stream()
+          .filter(usable.and(backup -> !corrected.containsKey(backup.id())))
+          .max(BackupOrder.BY_CLOCK)
+          .ifPresent(covered::add);
+    }
     return ChainRetention.deletable(
         chains,
         backups.stream().filter(usable.and(future.negate())).toList(),
         backup -> historyOf.get(backup.id()),
         List.of(backup -> verified.contains(backup.id())),
-        exempt
-            .or(covered::contains)
-            .or(backup -> policy.coversAge(backup.manifest().completedAt(), now)));
+        exempt.or(covered::contains).or(backup -> policy.coversAge(completed.apply(backup), now)));
   }
 
   /**
@@ -110,25 +116,28 @@ public record PrunePlan(
     return !includeNamed && !GENERATED_ID.matcher(backup.id()).matches();
   }
 
-  private static List<List<PublishedBackup>> chains(List<PublishedBackup> backups) {
-    Map<String, PublishedBackup> byId = new HashMap<>();
-    Map<String, Collection<PublishedBackup>> linked = new HashMap<>();
-    for (PublishedBackup backup : backups) {
-      byId.put(backup.id(), backup);
-      linked.put(backup.id(), new ArrayList<>());
+  /**
+   * Returns times for the backups that are dated in the future or before a predecessor, by id. Each
+   * gets the time of the next plausible backup, which is never too early.
+   */
+  private static Map<String, Instant> correctedTimes(List<PublishedBackup> history, Instant now) {
+    Map<String, Instant> corrected = new HashMap<>();
+    List<String> doubtful = new ArrayList<>();
+    Instant earliest = Instant.MIN;
+    for (PublishedBackup backup : history) {
+      Instant time = backup.manifest().completedAt();
+      if (time.isBefore(earliest)) {
+        doubtful.add(backup.id());
+        corrected.put(backup.id(), now);
+      } else if (time.isAfter(now.plus(CLOCK_SKEW_MAX))) {
+        doubtful.add(backup.id());
+        corrected.put(backup.id(), time);
+      } else {
+        doubtful.forEach(id -> corrected.put(id, time));
+        doubtful.clear();
+        earliest = time.minus(CLOCK_SKEW_MAX);
+      }
     }
-    for (PublishedBackup backup : backups) {
-      backup
-          .manifest()
-          .previous()
-          .map(Previous::id)
-          .map(byId::get)
-          .ifPresent(
-              previous -> {
-                linked.get(backup.id()).add(previous);
-                linked.get(previous.id()).add(backup);
-              });
-    }
-    return ChainRetention.chains(backups, backup -> linked.get(backup.id()), BY_AGE);
+    return corrected;
   }
 }

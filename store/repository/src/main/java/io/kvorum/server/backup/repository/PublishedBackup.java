@@ -7,6 +7,14 @@ package io.kvorum.server.backup.repository;
  * @param uri of its manifest
  */
 public record PublishedBackup(BackupManifest manifest, String sha256, String uri) {
+  /** Ends the id of a closing delta. Older releases prune such an id as one of the timer. */
+  public static final String CLOSING = "run-0000";
+
+  /** Returns whether a full backup has taken this delta to close the previous chain. */
+  public boolean isClosing() {
+    return manifest.previous().isPresent() && id().endsWith("Z-" + CLOSING);
+  }
+
   public String id() {
     return manifest.id();
   }

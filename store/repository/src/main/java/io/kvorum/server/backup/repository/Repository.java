@@ -226,6 +226,10 @@ public final class Repository implements AutoCloseable {
     return file.id();
   }
 
+  public Instant now() {
+    return settings.clock().instant();
+  }
+
   public boolean encrypted() {
     return file.keyCheck().isPresent();
   }
@@ -499,7 +503,7 @@ public final class Repository implements AutoCloseable {
     }
     new MissingManifests(store, manifests).afterPublishing(manifest);
     references = null;
-    added.clear();
+    added.removeAll(Manifests.sizes(manifest).keySet());
     return same(manifests.require(manifest.id()), document);
   }
 
@@ -542,6 +546,11 @@ public final class Repository implements AutoCloseable {
    */
   public PublishedBackup backup(String id) throws IOException {
     return manifests.require(id);
+  }
+
+  /** Returns the chain that ends with a backup. */
+  public Chain chain(String id) throws IOException {
+    return manifests.chain(id);
   }
 
   /**
@@ -602,7 +611,7 @@ public final class Repository implements AutoCloseable {
   }
 
   /**
-   * The backups that are there, in order of their completion.
+   * The backups that are there, in their {@link BackupOrder}.
    *
    * @param damaged manifests that cannot be read, by id, with the reason and the remedy; deletions and collections wait until these are deleted
    */
@@ -633,9 +642,9 @@ public final class Repository implements AutoCloseable {
   }
 
   /** Deletes a backup with those that depend on it, unless one of them is not in {@code mayGo}. */
-  void deleteChain(String id, Set<String> mayGo, Duration grace) throws IOException {
+  public List<String> deleteChain(String id, Set<String> mayGo, Duration grace) throws IOException {
     references = null;
-    retention().delete(id, false, mayGo, grace);
+    return retention().delete(id, false, mayGo, grace);
   }
 
   /**

@@ -18,7 +18,7 @@ public final class RepositoryGuard {
   /**
    * Checks that a cluster may add a full backup.
    *
-   * @param backups in order of completion
+   * @param backups from old to new
    * @param history empty for a member of a release without history ids
    * @throws BackupException {@code FOREIGN_REPOSITORY}
    */

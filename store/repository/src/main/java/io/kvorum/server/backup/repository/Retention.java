@@ -55,8 +55,11 @@ final class Retention {
     }
     List<String> order = new ArrayList<>(dependents(listing, id));
     List<String> waiting = deferred.among(listing.backups());
-    if (!cascade && !order.stream().allMatch(each -> mayGo.contains(each) || waiting.contains(each))) {
-      throw inUse(id, order);
+    // Nobody has asked for a closing delta, so it goes with its predecessor. Pruning names all that may go.
+    List<String> closing = listing.backups().stream().filter(backup -> mayGo.isEmpty() && backup.isClosing()).map(PublishedBackup::id).toList();
+    List<String> staying = order.stream().filter(each -> !mayGo.contains(each) && !waiting.contains(each) && !closing.contains(each)).toList();
+    if (!cascade && !staying.isEmpty()) {
+      throw inUse(id, staying);
     }
     refuseIfUnreadableMayDepend(listing, id, cascade);
     missing.removeEndedLists();
