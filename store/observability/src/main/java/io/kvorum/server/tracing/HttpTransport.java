@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.Status;
 import io.kvorum.client.Tls;
+import io.kvorum.server.base.ReachableFirstResolver;
 import io.kvorum.server.base.Version;
 import io.netty.handler.codec.DateFormatter;
 import io.netty.handler.ssl.JdkSslContext;
@@ -13,6 +14,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -40,8 +42,10 @@ final class HttpTransport implements Transport {
 
   HttpTransport(CollectorSettings collector) throws IOException {
     gzip = collector.gzip();
+    URI url = collector.endpoint().httpUrl().orElseThrow();
+    int port = url.getPort() >= 0 ? url.getPort() : url.getScheme().equals("https") ? 443 : 80;
     template =
-        HttpRequest.newBuilder(collector.endpoint().httpUrl().orElseThrow())
+        HttpRequest.newBuilder(url)
             .header("Content-Type", "application/x-protobuf")
             .header("User-Agent", "kvorum/" + Version.kvorum());
     if (gzip) {
@@ -52,6 +56,7 @@ final class HttpTransport implements Transport {
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
             .connectTimeout(collector.timeout())
+            .executor(ReachableFirstResolver.executor(() -> port))
             .sslContext(context(collector.tls()))
             .build();
   }

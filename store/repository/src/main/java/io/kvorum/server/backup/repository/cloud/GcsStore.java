@@ -72,7 +72,9 @@ final class GcsStore implements Bucket {
     proxies.requireConfidential("--gcs-endpoint", endpoint);
     String file = options.variable("GOOGLE_APPLICATION_CREDENTIALS");
     RestClient.Signer signer =
-        file.isEmpty() ? tokens(options, sleeper, clock) : new GoogleCredentialsFile(file, options);
+        file.isEmpty()
+            ? tokens(options, sleeper, clock)
+            : new GoogleCredentialsFile(file, options, sleeper);
     this.client = new RestClient(proxies, StorageTrust.forStorage(options), signer, sleeper);
   }
 

@@ -117,14 +117,22 @@ final class Proxies extends ProxySelector {
     }
   }
 
-  private Optional<URL> proxyFor(URI target) {
-    URL url;
+  /** Returns the port of the target's proxy, or else its own. */
+  int nextPort(URI target) {
+    return port(proxyFor(target).orElse(url(target)));
+  }
+
+  /** Unlike a URI, a URL knows a host with an underscore. */
+  private static URL url(URI target) {
     try {
-      // Unlike a URI, a URL knows a host with an underscore.
-      url = target.toURL();
+      return target.toURL();
     } catch (MalformedURLException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  private Optional<URL> proxyFor(URI target) {
+    URL url = url(target);
     boolean direct =
         Stream.of(variable("no_proxy").toLowerCase(Locale.ROOT).split("[,|\\s]+"))
             .anyMatch(entry -> !entry.isEmpty() && matches(entry, url));

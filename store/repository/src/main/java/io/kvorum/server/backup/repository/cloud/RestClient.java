@@ -3,6 +3,7 @@ package io.kvorum.server.backup.repository.cloud;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.RateLimit;
+import io.kvorum.server.base.ReachableFirstResolver;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.http.HttpClient;
@@ -31,7 +32,7 @@ final class RestClient implements AutoCloseable {
   /** The pauses add up to at least 15 seconds, because GKE serves no token to a very new pod. */
   private static final Duration FIRST_PAUSE = Duration.ofMillis(500);
 
-  private static final Set<Integer> TEMPORARY = Set.of(408, 429, 500, 502, 503, 504);
+  static final Set<Integer> TEMPORARY = Set.of(408, 429, 500, 502, 503, 504);
 
   /** Adds credentials to each attempt. */
   @FunctionalInterface
@@ -52,6 +53,9 @@ final class RestClient implements AutoCloseable {
   private final Signer signer;
   private final RateLimit.Sleeper sleeper;
 
+  /** All requests of a client go to the same server or proxy. */
+  private volatile int port;
+
   /** Creates a client for plain HTTP, without credentials or trusted CAs. */
   RestClient(Proxies proxies, RateLimit.Sleeper sleeper) {
     this(proxies, new TrustManager[0], _ -> {}, sleeper);
@@ -63,6 +67,7 @@ final class RestClient implements AutoCloseable {
             .version(HttpClient.Version.HTTP_1_1)
             .connectTimeout(CONNECT_TIMEOUT)
             .proxy(proxies)
+            .executor(ReachableFirstResolver.executor(() -> port))
             .sslContext(StorageTrust.context(trust))
             .build();
     this.proxies = proxies;
@@ -94,13 +99,17 @@ final class RestClient implements AutoCloseable {
                 action + ": no response from " + request.uri().getAuthority() + ": " + why(failed));
           }
         }
-        long pause = FIRST_PAUSE.toNanos() << (attempt - 1);
-        sleeper.sleep(pause + ThreadLocalRandom.current().nextLong(pause / 2));
+        sleeper.sleep(pauseNanos(attempt));
       }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException(action + ": interrupted");
     }
+  }
+
+  static long pauseNanos(int attempt) {
+    long pause = FIRST_PAUSE.toNanos() << (attempt - 1);
+    return pause + ThreadLocalRandom.current().nextLong(pause / 2);
   }
 
   private static boolean isLast(int attempt, long lastStartNanos) {
@@ -110,6 +119,7 @@ final class RestClient implements AutoCloseable {
   private HttpResponse<byte[]> attempt(RestRequest request)
       throws IOException, ExecutionException, TimeoutException, InterruptedException {
     signer.sign(request);
+    port = proxies.nextPort(request.uri());
     HttpRequest.Builder builder =
         HttpRequest.newBuilder(request.uri())
             .method(request.method, HttpRequest.BodyPublishers.ofByteArray(request.body));

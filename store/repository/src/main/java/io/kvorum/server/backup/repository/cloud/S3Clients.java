@@ -100,6 +100,10 @@ final class S3Clients {
   /** Returns an HTTP client that trusts the given CAs. */
   static SdkHttpClient http(TrustManager[] trust, Map<String, String> environment) {
     Proxies proxies = new Proxies(environment);
+    return new S3HttpClient(http(trust, proxies), proxies);
+  }
+
+  private static SdkHttpClient http(TrustManager[] trust, Proxies proxies) {
     if (proxies.isEmpty()) {
       // This client follows the JVM's proxy properties.
       UrlConnectionHttpClient.Builder http = UrlConnectionHttpClient.builder().connectionTimeout(CONNECT_TIMEOUT).socketTimeout(READ_TIMEOUT);

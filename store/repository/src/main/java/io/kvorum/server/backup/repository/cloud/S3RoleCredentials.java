@@ -1,13 +1,16 @@
 package io.kvorum.server.backup.repository.cloud;
 
+import com.google.common.base.Throwables;
 import io.kvorum.client.LimitedInput;
 import io.kvorum.client.Redaction;
 import io.kvorum.server.backup.repository.BackupException;
+import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
@@ -130,11 +133,20 @@ record S3RoleCredentials(String source, AwsCredentialsProvider provider)
 
   @Override
   public AwsCredentials resolveCredentials() {
-    try {
-      return provider.resolveCredentials();
-    } catch (SdkException e) {
-      // The exception's message may repeat secrets from the request.
-      throw SdkClientException.create("no credentials from " + source + ": " + S3Failures.why(e));
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return provider.resolveCredentials();
+      } catch (SdkException e) {
+        // Outside EC2, the metadata service never responds, and the user has forgotten the keys.
+        boolean absent =
+            provider instanceof InstanceProfileCredentialsProvider
+                && Throwables.getRootCause(e) instanceof IOException;
+        if (absent || !TokenRetries.pauseAfter(attempt, e, TimeUnit.NANOSECONDS::sleep)) {
+          // The exception's message may repeat secrets from the request.
+          throw SdkClientException.create(
+              "no credentials from " + source + ": " + S3Failures.why(e));
+        }
+      }
     }
   }
 

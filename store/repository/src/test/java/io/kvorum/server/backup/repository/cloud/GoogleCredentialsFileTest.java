@@ -15,9 +15,12 @@ import java.nio.file.Path;
 import java.security.KeyPairGenerator;
 import java.time.InstantSource;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
@@ -29,6 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Each file must name its token service, because the library's default is Google's own. */
 class GoogleCredentialsFileTest {
+  private static final int HANG_UP = 0;
   private static final String SECRET = "hunter2".repeat(5);
 
   /** This response serves both the exchange of a token and the impersonation. */
@@ -44,6 +48,7 @@ class GoogleCredentialsFileTest {
   @AutoClose private final ScriptedServer proxy = new ScriptedServer().then(403, "");
   private final Map<String, String> environment = new HashMap<>();
   private final List<String> exchanges = new CopyOnWriteArrayList<>();
+  private final Queue<Integer> failures = new ConcurrentLinkedQueue<>();
   private HttpsServer sts;
   private Path file;
 
@@ -57,8 +62,13 @@ class GoogleCredentialsFileTest {
         exchange -> {
           try (exchange) {
             exchanges.add(new String(exchange.getRequestBody().readAllBytes(), UTF_8));
-            exchange.sendResponseHeaders(200, EXCHANGED.length());
-            exchange.getResponseBody().write(EXCHANGED.getBytes(UTF_8));
+            int status = failures.isEmpty() ? 200 : failures.remove();
+            String body =
+                status == 200 ? EXCHANGED : status == 502 ? "<html>" : "{\"error\":\"no\"}";
+            if (status != HANG_UP) {
+              exchange.sendResponseHeaders(status, body.length());
+              exchange.getResponseBody().write(body.getBytes(UTF_8));
+            }
           }
         });
     sts.start();
@@ -154,7 +164,8 @@ class GoogleCredentialsFileTest {
     environment.put("HTTP_PROXY", proxy.url());
     environment.put("NO_PROXY", storage.host());
     assertThatThrownBy(() -> deleteTwice(account)).isInstanceOf(BackupException.class);
-    assertThat(tokens.requests).hasSize(1);
+    // The proxy hangs up, which is a temporary failure.
+    assertThat(tokens.requests).hasSize(RestClient.ATTEMPTS_MAX);
     assertThat(exchanges).isEmpty();
     environment.put("NO_PROXY", storage.host() + ",localhost");
     deleteTwice();
@@ -186,5 +197,28 @@ class GoogleCredentialsFileTest {
     assertThatThrownBy(this::deleteTwice)
         .hasMessageContaining("no such file")
         .hasMessageNotContaining("hunter2");
+  }
+
+  @Test
+  void temporaryFailuresOfTheTokenServiceAreRetried() throws Exception {
+    failures.addAll(List.of(503, 429, 502, HANG_UP));
+    deleteTwice(externalAccount());
+    assertThat(storage.headers("Authorization")).containsOnly("Bearer federated");
+  }
+
+  @Test
+  void anOutageOfTheTokenServiceDoesNotBlameTheFile() {
+    failures.addAll(Collections.nCopies(20, 503));
+    assertThatThrownBy(() -> deleteTwice(externalAccount()))
+        .hasMessageContaining("the token service is unavailable")
+        .hasMessageNotContaining("check the file");
+    assertThat(exchanges).hasSize(RestClient.ATTEMPTS_MAX);
+  }
+
+  @Test
+  void aRefusedExchangeIsNotRetried() {
+    failures.add(400);
+    assertThatThrownBy(() -> deleteTwice(externalAccount())).hasMessageContaining("check the file");
+    assertThat(exchanges).hasSize(1);
   }
 }

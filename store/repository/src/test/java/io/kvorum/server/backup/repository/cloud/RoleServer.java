@@ -30,6 +30,9 @@ final class RoleServer implements AutoCloseable {
   /** Whether web identities are refused. */
   boolean refuses;
 
+  /** How many of the next requests get a 503. */
+  int unavailable;
+
   RoleServer() throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext("/", this::handle);
@@ -43,6 +46,11 @@ final class RoleServer implements AutoCloseable {
   private synchronized void handle(HttpExchange exchange) throws IOException {
     try (exchange) {
       String body = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
+      if (unavailable > 0) {
+        unavailable--;
+        answer(exchange, 503, "");
+        return;
+      }
       switch (exchange.getRequestMethod() + " " + exchange.getRequestURI().getPath()) {
         case "POST /" -> assumeRole(exchange, body);
         case "GET /container" -> {

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
@@ -160,5 +161,20 @@ class S3RoleCredentialsTest {
     assertThatThrownBy(() -> store(Optional.empty(), Map.of()))
         .isInstanceOf(BackupException.class)
         .hasMessageContaining("no credentials for object storage");
+  }
+
+  @Test
+  void temporary_failures_of_the_token_services_are_retried() throws IOException {
+    Map<String, String> instance =
+        Map.of(
+            "AWS_EC2_METADATA_DISABLED", "false", "AWS_EC2_METADATA_SERVICE_ENDPOINT", roles.url());
+    for (Map<String, String> environment : List.of(instance, webIdentity("identity-1"))) {
+      roles.unavailable = 4;
+      bucket.signers.clear();
+      try (ObjectStore store = store(Optional.empty(), environment)) {
+        store.find("log/a");
+      }
+      assertThat(bucket.signers.getLast()).startsWith("ASIA");
+    }
   }
 }
