@@ -81,7 +81,11 @@ final class AgentFiles implements AutoCloseable {
         && settings.mirror().staleReads();
   }
 
-  Path path() {
+  Path prepare() throws IOException {
+    return directory.prepare();
+  }
+
+  private Path path() {
     return directory.path();
   }
 

@@ -25,7 +25,7 @@ final class Mirroring implements AutoCloseable {
    * @throws IOException when the directory cannot be used
    */
   static Mirroring start(MirrorSettings settings, AgentFiles files, Channel upstream, HistoryTracker history, ScheduledExecutorService timer, RandomGenerator random) throws IOException {
-    LocalCopy.Settings copied = new LocalCopy.Settings(files.path(), settings.prefixes(), settings.maxBytes(), settings.historyRevisions());
+    LocalCopy.Settings copied = new LocalCopy.Settings(files::prepare, settings.prefixes(), settings.maxBytes(), settings.historyRevisions());
     LocalCopy copy = new LocalCopy(copied, files.savedCopy(), upstream, history, timer, System::nanoTime, random);
     copy.start();
     return new Mirroring(settings, copy);

@@ -11,6 +11,7 @@ import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
 import io.kvorum.client.ServiceEntry;
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.protocol.etcdserverpb.LeaseGrantRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
@@ -72,7 +73,7 @@ class RestartDuringOutageTest {
         all.add(usual);
       }
     }
-    all.remove("--mirror=none");
+    all.removeAll(List.of("--mirror=none", "--data-dir=none"));
     return new TestAgent(all.toArray(String[]::new));
   }
 
@@ -362,6 +363,31 @@ class RestartDuringOutageTest {
       assertThat(read(agent).getKvsList())
           .extracting(pair -> pair.getKey().toStringUtf8())
           .containsExactly("services/web/9");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void theCopyIsRebuiltEachTimeThatTheHostCleansItsDirectory(boolean temporary) throws Exception {
+    Path cleaned = Files.createDirectory(temp.resolve("cleaned"));
+    String usual = System.setProperty("java.io.tmpdir", cleaned.toString());
+    try (TestAgent agent = agent("--data-dir=" + (temporary ? "none" : cleaned.resolve("a")))) {
+      try (var member = cluster.start(temp.resolve("m"))) {
+        for (int round = 0; round < 2; round++) {
+          AgentCopyTest.awaitState(agent, "live");
+          Files.move(CheckedFiles.list(cleaned).getFirst(), temp.resolve("removed-" + round));
+          // The copy notices the loss when it needs another segment.
+          for (int put = 0; put < 24 && cleaned.toFile().list().length == 0; put++) {
+            CopyRig.put(member.channel(), "services/large", "x".repeat(1 << 20));
+          }
+          await(() -> cleaned.toFile().list().length == 1);
+        }
+        AgentCopyTest.awaitState(agent, "live");
+      }
+      AgentCopyTest.awaitState(agent, "cut_off");
+      assertThat(read(agent).getCount()).isEqualTo(1);
+    } finally {
+      System.setProperty("java.io.tmpdir", usual);
     }
   }
 }

@@ -32,7 +32,7 @@ final class Contents {
 
   /** Makes a base the present content; {@link #closeOld} the one before, which is returned, null for none. */
   CopyContent become(Base base) throws IOException {
-    CopyContent next = CopyContent.of(settings.directory().resolve("copy-" + ++made), base, settings);
+    CopyContent next = CopyContent.of(settings.directory().prepare().resolve("copy-" + ++made), base, settings);
     CopyContent old = present;
     present = next;
     clusterId = base.header().getClusterId();

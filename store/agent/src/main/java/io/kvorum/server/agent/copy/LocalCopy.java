@@ -70,12 +70,12 @@ public final class LocalCopy implements MetricSource, AutoCloseable {
    * @param historyRevisions how many mirrored revisions stay readable behind the newest one (512 at least, and an eighth more at times)
    * @param heapBytes what the pairs of a fresh base may take on the heap until they are written, and twice what the index of the copy may. Above that there is no copy either
    */
-  public record Settings(Path directory, List<ByteString> prefixes, long maxBytes, long historyRevisions, long heapBytes) {
+  public record Settings(Directory directory, List<ByteString> prefixes, long maxBytes, long historyRevisions, long heapBytes) {
     /** Beside a fresh base there are the index that is made of it, the one before, and the answers to callers. */
     private static final int HEAP_SHARE = 4;
 
     /** With what this process has. */
-    public Settings(Path directory, List<ByteString> prefixes, long maxBytes, long historyRevisions) {
+    public Settings(Directory directory, List<ByteString> prefixes, long maxBytes, long historyRevisions) {
       this(directory, prefixes, maxBytes, historyRevisions, Runtime.getRuntime().maxMemory() / HEAP_SHARE);
     }
 
@@ -90,6 +90,11 @@ public final class LocalCopy implements MetricSource, AutoCloseable {
     int messageBytesMax() {
       return Math.clamp(heapBytes / 2, 1, Integer.MAX_VALUE);
     }
+  }
+
+  /** Provides an existing directory each time that the copy is built. */
+  public interface Directory {
+    Path prepare() throws IOException;
   }
 
   /** What the copy is good for. */
@@ -148,8 +153,7 @@ public final class LocalCopy implements MetricSource, AutoCloseable {
 
   /** Deletes what an earlier copy left, and begins. */
   public void start() throws IOException {
-    Files.createDirectories(settings.directory());
-    try (Stream<Path> left = Files.list(settings.directory())) {
+    try (Stream<Path> left = Files.list(settings.directory().prepare())) {
       left.filter(file -> file.getFileName().toString().matches("copy-[0-9]+")).forEach(CopyContent::delete);
     }
     hub.start();

@@ -52,7 +52,8 @@ class BaseReaderTest {
         NettyChannelBuilder.forAddress(server.getListenSockets().getFirst()).usePlaintext().build();
     try {
       List<ByteString> prefixes = List.of(ByteString.copyFromUtf8("k"));
-      var settings = new LocalCopy.Settings(Path.of("unused"), prefixes, 1 << 20, 1, 1_600_000);
+      var settings =
+          new LocalCopy.Settings(() -> Path.of("unused"), prefixes, 1 << 20, 1, 1_600_000);
       var reader = new BaseReader(channel, Span.of(prefixes), 1 << 20, settings, Runnable::run);
       assertThat(reader.read().get(20, TimeUnit.SECONDS).pairs()).hasSize(2);
       assertThat(limits).containsExactly(64L, 16L, 4L, 1L, 3L, 1L);

@@ -21,6 +21,7 @@ import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import io.kvorum.server.base.Await;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,7 +52,7 @@ public final class CopyRig implements AutoCloseable {
   }
 
   public CopyRig(Path directory, Channel cluster, List<String> prefixes, long maxBytes, long history) throws Exception {
-    this(cluster, new LocalCopy.Settings(directory, prefixes.stream().map(ByteString::copyFromUtf8).toList(), maxBytes, history));
+    this(cluster, new LocalCopy.Settings(() -> Files.createDirectories(directory), prefixes.stream().map(ByteString::copyFromUtf8).toList(), maxBytes, history));
   }
 
   public CopyRig(Channel cluster, LocalCopy.Settings settings) throws Exception {

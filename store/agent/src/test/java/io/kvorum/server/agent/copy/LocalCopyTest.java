@@ -160,7 +160,7 @@ class LocalCopyTest {
 
   @Test
   void no_message_of_the_cluster_is_larger_than_the_heap_has_room_for() throws Exception {
-    LocalCopy.Settings little = new LocalCopy.Settings(directory, List.of(ByteString.copyFromUtf8("room/")), 64L << 20, 10_000, 100_000);
+    LocalCopy.Settings little = new LocalCopy.Settings(() -> directory, List.of(ByteString.copyFromUtf8("room/")), 64L << 20, 10_000, 100_000);
     try (CopyRig rig = new CopyRig(channel, little)) {
       rig.awaitLive();
       ManagedChannel nowhere = InProcessChannelBuilder.forName("nowhere").build();
