@@ -8,6 +8,7 @@ import io.kvorum.server.metrics.MetricsText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
@@ -25,6 +26,7 @@ final class PeerMeter implements MetricSource {
   private final String local;
   private final Map<Long, Peer> peers = new ConcurrentHashMap<>();
   private final LongAdder heartbeatsFailed = new LongAdder();
+  private Set<Long> removed = Set.of();
 
   /** What this member answers to probes. */
   volatile ProbeResponse report = ProbeResponse.getDefaultInstance();
@@ -99,7 +101,17 @@ final class PeerMeter implements MetricSource {
 
   Peer of(long member) {
     Peer known = peers.get(member);
-    return known != null ? known : peers.computeIfAbsent(member, id -> new Peer());
+    return known != null ? known : add(member);
+  }
+
+  private synchronized Peer add(long member) {
+    return removed.contains(member) ? new Peer() : peers.computeIfAbsent(member, id -> new Peer());
+  }
+
+  /** Ends the series of these members, even if a late message of theirs arrives. */
+  synchronized void forget(Set<Long> removedMembers) {
+    removed = removedMembers;
+    peers.keySet().removeAll(removed);
   }
 
   /** A heartbeat found no room in the queue to its member. */

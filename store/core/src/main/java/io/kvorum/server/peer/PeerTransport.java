@@ -130,6 +130,7 @@ public final class PeerTransport implements Transport, Connectivity, Members.Lis
   }
 
   private void reconcile(ClusterView now) {
+    meter.forget(now.removed());
     for (Member member : now.members().values()) {
       if (member.id() != self.memberId()) {
         dial(member.id(), member.peerUrls());
@@ -194,7 +195,6 @@ public final class PeerTransport implements Transport, Connectivity, Members.Lis
     if (link != null) {
       link.close();
       reportedNanos.remove(id);
-      meter.of(id).known = false;
       LOG.info("removed remote peer", "local-member-id", MemberIds.hex(self.memberId()), "removed-remote-peer-id", MemberIds.hex(id));
     }
   }

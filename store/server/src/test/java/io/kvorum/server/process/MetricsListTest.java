@@ -16,11 +16,14 @@ import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseKeepAliveResponse;
 import io.kvorum.protocol.etcdserverpb.LeaseRevokeRequest;
+import io.kvorum.protocol.etcdserverpb.MemberAddRequest;
 import io.kvorum.protocol.etcdserverpb.MemberPromoteRequest;
+import io.kvorum.protocol.etcdserverpb.MemberRemoveRequest;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
+import io.kvorum.server.base.Await;
 import io.kvorum.server.base.Observers;
 import io.kvorum.server.runtime.LoneMember;
 import java.io.IOException;
@@ -297,5 +300,16 @@ class MetricsListTest {
     assertThat(page.value("etcd_disk_wal_fsync_duration_seconds_count")).isPositive();
     assertThat(page.value("etcd_disk_wal_write_duration_seconds_count")).isPositive();
     assertThat(page.value("etcd_server_healthcheck", "name", "linearizable_read")).isEqualTo(1);
+  }
+
+  @Test
+  void the_series_of_a_removed_member_end(@TempDir Path temp) throws Exception {
+    try (LoneMember member = new LoneMember(temp)) {
+      var cluster = ClusterGrpc.newBlockingStub(member.channel);
+      long id = cluster.memberAdd(MemberAddRequest.newBuilder().setIsLearner(true).addPeerURLs(LoneMember.freeUrl()).build()).getMember().getID();
+      Await.until("the learner has series", () -> get(member.url + "/metrics").contains("To=\"" + Long.toHexString(id)));
+      cluster.memberRemove(MemberRemoveRequest.newBuilder().setID(id).build());
+      Await.until("its series have ended", () -> !get(member.url + "/metrics").contains(Long.toHexString(id)));
+    }
   }
 }
