@@ -122,7 +122,7 @@ func newPlan(s settings) plan {
 		}},
 		{"space", reliability, "full volumes lose nothing, and are freed as the manual says; leases survive paused members; causes of slowness are named", []step{
 			{name: "space", run: goTest + `./reliability/space -server "$SERVER" -old "$(reliability/roll/build.sh ` + lastRelease + `)"`,
-				needs: append([]string{"build-" + lastRelease}, builtWithGo...), requires: []requirement{root}, cores: 1, jvm: quick},
+				needs: append([]string{"build-" + lastRelease}, builtWithGo...), requires: []requirement{root, loopDevice, program("mkfs.btrfs", "btrfs-progs")}, cores: 1, jvm: quick},
 			{name: "diagnosis", run: goTest + `./compatibility/mixed -run ^TestDiagnosis -server "$JVM_BUILD/bin/kvorum" -peers "$PEERS_BIN" -previous "$(reliability/roll/build.sh ` + lastRelease + `)"`,
 				needs: append([]string{"build-" + lastRelease}, builtWithEtcd...), requires: []requirement{root}, cores: 1, jvm: quick},
 		}},

@@ -50,6 +50,10 @@ func start(t *testing.T, members, volumeMiB int, flags ...string) *rig {
 
 // startOn starts one member for each volume size.
 func startOn(t *testing.T, volumesMiB []int, flags ...string) *rig {
+	return startOnMounts(t, (*rig).mount, volumesMiB, flags...)
+}
+
+func startOnMounts(t *testing.T, mount func(r *rig, dir string, sizeMiB int) string, volumesMiB []int, flags ...string) *rig {
 	members := len(volumesMiB)
 	if *server == "" {
 		t.Fatal("name the server's executable with -server")
@@ -66,7 +70,7 @@ func startOn(t *testing.T, volumesMiB []int, flags ...string) *rig {
 	t.Cleanup(cancel)
 	r := &rig{T: t, ctx: ctx, cluster: cluster}
 	for i, m := range cluster.Members {
-		m.Dir = filepath.Join(r.mount(m.Dir, volumesMiB[i]), "data")
+		m.Dir = filepath.Join(mount(r, m.Dir, volumesMiB[i]), "data")
 	}
 	t.Cleanup(func() {
 		for _, m := range cluster.Members {

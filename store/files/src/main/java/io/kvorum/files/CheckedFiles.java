@@ -3,6 +3,7 @@ package io.kvorum.files;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -16,6 +17,9 @@ import java.util.stream.Stream;
  * then, which makes an unreadable directory look empty.
  */
 public final class CheckedFiles {
+  /** Callers can add sizes to this without an overflow. */
+  private static final long UNLIMITED_BYTES = 1L << 56;
+
   private CheckedFiles() {}
 
   /** Returns nothing only if the file is proven to be absent. */
@@ -50,13 +54,16 @@ public final class CheckedFiles {
   }
 
   /**
-   * Returns the free space of a file's volume. {@link File#getUsableSpace} reports an error as 0.
+   * Returns the free space of a file's volume. {@link File#getUsableSpace} reports an error as 0. A
+   * file system that reports no size, such as ramfs, counts as nearly unlimited.
    */
   public static long usableBytes(Path file) throws IOException {
     File volume = file.toFile();
     long free = volume.getUsableSpace();
     if (free == 0 && volume.getTotalSpace() == 0) {
-      throw new IOException("cannot measure the free space of " + file);
+      // These calls are slower, but they throw at an error.
+      FileStore store = Files.getFileStore(file);
+      return store.getTotalSpace() == 0 ? UNLIMITED_BYTES : store.getUsableSpace();
     }
     return free > 0 ? free : volume.getUsableSpace();
   }

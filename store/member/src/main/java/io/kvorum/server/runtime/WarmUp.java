@@ -1,5 +1,6 @@
 package io.kvorum.server.runtime;
 
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.logging.ThreadLogFilter;
@@ -85,7 +86,7 @@ final class WarmUp implements AutoCloseable {
         time.toMillis());
     try {
       deleteLeftovers();
-      if (Files.getFileStore(directory.getParent()).getUsableSpace() < FREE_BYTES_MIN) {
+      if (CheckedFiles.usableBytes(directory.getParent()) < FREE_BYTES_MIN) {
         throw new IOException("it needs 1 GiB of free space in the data directory");
       }
       long writes = load(() -> !stopped && System.nanoTime() - began < time.toNanos());

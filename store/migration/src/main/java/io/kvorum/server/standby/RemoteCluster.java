@@ -17,6 +17,7 @@ import io.kvorum.client.EtcdError;
 import io.kvorum.client.Headers;
 import io.kvorum.client.HistoryTracker;
 import io.kvorum.client.TransportErrors;
+import io.kvorum.files.CheckedFiles;
 import io.kvorum.protocol.etcdserverpb.AuthGrpc;
 import io.kvorum.protocol.etcdserverpb.AuthStatusRequest;
 import io.kvorum.protocol.etcdserverpb.AuthStatusResponse;
@@ -401,7 +402,7 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
       OutputStream out = Channels.newOutputStream(file.truncate(0));
       SnapshotResponse part = call.read(SNAPSHOT_STALL_SECONDS, TimeUnit.SECONDS);
       long neededBytes = spareBytes + (part == null ? 0 : part.getRemainingBytes());
-      if (Files.getFileStore(directory).getUsableSpace() < neededBytes) {
+      if (CheckedFiles.usableBytes(directory) < neededBytes) {
         throw new IOException(
             "the snapshot needs "
                 + Progress.size((double) neededBytes)

@@ -14,6 +14,7 @@ import java.lang.invoke.MethodHandle;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
@@ -40,7 +41,7 @@ public final class Preallocation {
    * @throws NoSpaceException when the disk is full; the file stays as it was, its owner deletes it
    */
   public void allocate(Path path, long bytes) throws IOException {
-    if (!tryAllocate(path, bytes)) {
+    if (staysSparse(path) || !tryAllocate(path, bytes)) {
       requireUsable(path, bytes);
     }
   }
@@ -54,7 +55,7 @@ public final class Preallocation {
   /** As {@link #allocate} for a file that already has its length; writes it once where the system cannot allocate. */
   public void allocateExisting(Path path) throws IOException {
     try (FileChannel file = FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-      if (tryAllocate(path, file.size())) {
+      if (staysSparse(path) || tryAllocate(path, file.size())) {
         return;
       }
       ByteBuffer block = ByteBuffer.allocateDirect(COPY_BYTES);
@@ -65,6 +66,15 @@ public final class Preallocation {
       }
     } catch (IOException e) {
       throw NoSpaceException.from(e);
+    }
+  }
+
+  /** A segment is truncated when it is sealed, and btrfs keeps a whole preallocated extent while any part of it is in use. */
+  private static boolean staysSparse(Path segment) {
+    try {
+      return Files.getFileStore(segment).type().equals("btrfs");
+    } catch (IOException noMountPoint) {
+      return false;
     }
   }
 
