@@ -20,6 +20,16 @@ tests:
   - expr: sum by (alertname, pod) (ALERTS{alertname=~"KvorumRepair.*",alertstate="firing"})
     eval_time: 6m
     exp_samples: [{labels: '{alertname="KvorumRepairStuck",pod="kv-1"}', value: 1}]
+- name: a duty that hangs or keeps failing fires an alert, but a short outage does not
+  interval: 1m
+  input_series:
+  - {series: 'kvorum_duty_overdue_seconds{namespace="shop",service="kv-metrics",duty="compaction"}', values: 0+60x32}
+  - {series: 'kvorum_duty_failures_total{namespace="shop",service="kv-metrics",duty="lease-expiry"}', values: 0+100x32}
+  - {series: 'kvorum_duty_failures_total{namespace="shop",service="kv-metrics",duty="set-aside"}', values: 0x24 60x7}
+  promql_expr_test:
+  - expr: sum by (duty) (ALERTS{alertname="KvorumDutyFailing",alertstate="firing"})
+    eval_time: 32m
+    exp_samples: [{labels: '{duty="compaction"}', value: 1}, {labels: '{duty="lease-expiry"}', value: 1}]
 - name: a clock that is more than a second behind fires an alert
   interval: 1m
   input_series:

@@ -118,6 +118,15 @@
         for: "5m"
         labels:
           severity: "warning"
+      - alert: "KvorumDutyFailing"
+        annotations:
+          summary: "A periodic duty of a member of kv keeps failing or hangs."
+        expr: "kvorum_duty_overdue_seconds{namespace=\"shop\",service=\"kv-metrics\"\
+          } > 900 or increase(kvorum_duty_failures_total{namespace=\"shop\",service=\"\
+          kv-metrics\"}[10m]) > 10"
+        for: "15m"
+        labels:
+          severity: "warning"
       - alert: "KvorumRepairsRepeat"
         annotations:
           summary: "A member of kv has had damaged data more than once in 7 days,\

@@ -67,6 +67,9 @@ public final class Monitoring {
                 "KvorumClockOffset", "abs(kvorum_peer_clock_offset_seconds" + jobs + ") > 1", "5m", "warning",
                 "The clocks of two members of " + name + " differ."),
             alert(
+                "KvorumDutyFailing", "kvorum_duty_overdue_seconds" + jobs + " > 900 or increase(kvorum_duty_failures_total" + jobs + "[10m]) > 10", "15m", "warning",
+                "A periodic duty of a member of " + name + " keeps failing or hangs."),
+            alert(
                 "KvorumRepairsRepeat", "kvorum_repair_incidents" + jobs + " > 1", "0m", "warning",
                 "A member of " + name + " has had damaged data more than once in 7 days, so its disk is probably failing."),
             alert(

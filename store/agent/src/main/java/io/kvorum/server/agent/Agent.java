@@ -29,6 +29,8 @@ import io.kvorum.server.agent.upstream.Upstream;
 import io.kvorum.server.base.MemoryShares;
 import io.kvorum.server.base.ProcessLimits;
 import io.kvorum.server.base.Version;
+import io.kvorum.server.duty.Duties;
+import io.kvorum.server.duty.DutyClock;
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.front.InboundBudget;
 import io.kvorum.server.front.LocalPort;
@@ -82,6 +84,7 @@ final class Agent implements AutoCloseable {
 
   private final EventLoops loops = EventLoops.forClients(ProcessLimits.ofProcess().cores());
   private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(TIMER_THREADS, Thread.ofPlatform().daemon().name("agent-timer-", 0).factory());
+  final Duties duties = new Duties(DutyClock.SYSTEM, timer);
   private final ExecutorService checks = worker("agent-checks", CHECKS_MAX);
   private final ExecutorService readers = worker("agent-reads", READS_MAX);
   private final ExecutorService listings = worker("agent-targets", PrometheusTargets.WAITING_MAX);
@@ -139,18 +142,18 @@ final class Agent implements AutoCloseable {
         "pid", ProcessHandle.current().pid());
     files = AgentFiles.open(settings);
     if (!settings.discovery().dns().listen().isEmpty()) {
-      dns = new ServiceDns(settings.discovery(), files.flatMap(AgentFiles::savedDns), timer, random);
+      dns = new ServiceDns(settings.discovery(), files.flatMap(AgentFiles::savedDns), duties, random);
       metrics.add(dns);
     }
     LocalTokens tokens = local.tokenFile() == null ? null : new LocalTokens(local.tokenFile());
     if (tokens != null) {
-      timer.scheduleWithFixedDelay(tokens::look, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+      duties.every("local-tokens", LOOK_MILLIS, tokens::look);
     }
-    upstream = Upstream.open(settings.upstream(), loops, timer, System::nanoTime, random);
+    upstream = Upstream.open(settings.upstream(), loops, duties, random);
     budgeted = ClientInterceptors.intercept(upstream.channel(), new UpstreamBudget(settings.upstream().answerBytesMax() / 2));
     shown = new Seen(upstream.history()::changed);
     upstream.history().onChange(shown::reset);
-    mirroring = mirror == null ? null : Mirroring.start(mirror, files.orElseThrow(), budgeted, upstream.history(), timer, random);
+    mirroring = mirror == null ? null : Mirroring.start(mirror, files.orElseThrow(), budgeted, upstream.history(), duties, random);
     UidCheck check = local.allowedUids() == null ? null : new UidCheck(local.allowedUids(), new PeerUids(PROC_NET), checks);
     LocalAccess access = new LocalAccess(tokens);
     MemoryShares shares = MemoryShares.ofProcess();
@@ -158,7 +161,7 @@ final class Agent implements AutoCloseable {
         new Ledger(), shares.unreadBytes(OutboundBudget.CONNECTION_BYTES), shares.heapBytes() / OUTBOUND_CEILING_SHARE, ProcessLimits.ofProcess().bufferBytes(), System::nanoTime);
     InboundBudget inbound = new InboundBudget(shares.requestBytes(), System::nanoTime);
     AgentHealth health = new AgentHealth(upstream.channel(), settings.upstream().loginTimeout(), () -> mirroring != null && mirroring.servesCutOff());
-    metrics.addAll(List.of(upstream, access, outbound, inbound, new ProcessMetrics()));
+    metrics.addAll(List.of(upstream, access, outbound, inbound, duties, new ProcessMetrics()));
     CopyReads reads = null;
     if (mirroring != null) {
       reads = new CopyReads(mirroring.copy(), shown, mirroring.settings().staleReads(), upstream::connected, readers, System::nanoTime);
@@ -172,7 +175,7 @@ final class Agent implements AutoCloseable {
     own = new LocalPort(name + "-own");
     Channel limited = ClientInterceptors.intercept(budgeted, new OwnResponseLimit());
     own.start(services(limited, new Ranges(limited, shown, reads), tokens, inbound, local), List.of(), null);
-    discovery = Discovery.open(settings.discovery(), upstream.channel(), upstream::tlsFailed, loops, timer, random);
+    discovery = Discovery.open(settings.discovery(), upstream.channel(), upstream::tlsFailed, loops, duties, random);
     metrics.add(discovery);
     if (dns != null) {
       dns.watch(own.channel());
@@ -240,6 +243,7 @@ final class Agent implements AutoCloseable {
 
   /** Whatever has been opened, in reverse. */
   private void end() {
+    duties.beginShutdown();
     if (discovery != null) {
       discovery.close();
     }

@@ -110,7 +110,7 @@ public final class AgentCommand implements Callable<Integer> {
     new EnvironmentDefaults(environment).warn(spec.options());
     try (Agent agent = Agent.start(settings())) {
       agent.announceReady();
-      HeapTrimmer.start(HEAP_GROWTH_BYTES);
+      agent.duties.every("heap-trim", HeapTrimmer.CHECK_MILLIS, HeapTrimmer.ofProcess(HEAP_GROWTH_BYTES, HeapTrimmer.PauseLimit.NONE)::check);
       agent.stopping(stop.join());
     }
     return 0;

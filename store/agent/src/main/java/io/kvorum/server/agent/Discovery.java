@@ -4,6 +4,7 @@ import io.grpc.Channel;
 import io.kvorum.server.agent.registration.ControlSocket;
 import io.kvorum.server.agent.registration.PodLifecycle;
 import io.kvorum.server.agent.registration.Registrar;
+import io.kvorum.server.duty.Duties;
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.front.HttpHandler;
 import io.kvorum.server.logging.Log;
@@ -16,9 +17,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 
@@ -45,10 +43,10 @@ final class Discovery implements MetricSource, AutoCloseable {
    *
    * @throws IOException for a socket that cannot be had
    */
-  static Discovery open(DiscoverySettings settings, Channel upstream, BooleanSupplier tlsFailed, EventLoops loops, ScheduledExecutorService timer, RandomGenerator random) throws IOException {
+  static Discovery open(DiscoverySettings settings, Channel upstream, BooleanSupplier tlsFailed, EventLoops loops, Duties duties, RandomGenerator random) throws IOException {
     Discovery discovery = new Discovery(new ReadinessLatch(Path.of(settings.controlSocket() + ".served"), Thread::startVirtualThread));
     try {
-      discovery.openRegistration(settings, upstream, tlsFailed, loops, timer, random);
+      discovery.openRegistration(settings, upstream, tlsFailed, loops, duties, random);
       return discovery;
     } catch (IOException | RuntimeException e) {
       discovery.close();
@@ -56,11 +54,11 @@ final class Discovery implements MetricSource, AutoCloseable {
     }
   }
 
-  private void openRegistration(DiscoverySettings settings, Channel upstream, BooleanSupplier tlsFailed, EventLoops loops, ScheduledExecutorService timer, RandomGenerator random) throws IOException {
+  private void openRegistration(DiscoverySettings settings, Channel upstream, BooleanSupplier tlsFailed, EventLoops loops, Duties duties, RandomGenerator random) throws IOException {
     if (settings.registration() == null) {
       return;
     }
-    Registrar registrar = new Registrar(upstream, settings.registration(), loops, timer, System::nanoTime, random);
+    Registrar registrar = new Registrar(upstream, settings.registration(), loops, duties, random);
     ControlSocket control = ControlSocket.open(settings.controlSocket(), registrar);
     parts.push(control);
     parts.push(registrar);
@@ -68,9 +66,8 @@ final class Discovery implements MetricSource, AutoCloseable {
     starts.add(registrar::start);
     if (settings.pod().isPresent()) {
       pod = Optional.of(new PodLifecycle(settings.pod().get(), registrar, tlsFailed, Path.of(settings.controlSocket() + ".ready")));
-      ScheduledExecutorService poller = Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("pod").factory());
-      var _ = poller.scheduleWithFixedDelay(() -> pod.orElseThrow().poll(System.nanoTime()), 1, 1, TimeUnit.SECONDS);
-      parts.push(poller::shutdown);
+      duties.every("pod-readiness", Thread::startVirtualThread, 1_000, 1_000, () -> pod.orElseThrow().poll(duties.clock().nanoTime()));
+      parts.push(() -> duties.cancel("pod-readiness"));
     }
     LOG.info(
         "registering this pod when it is ready", "key", settings.registration().key().toStringUtf8(), "address", settings.registration().endpoint().address(),

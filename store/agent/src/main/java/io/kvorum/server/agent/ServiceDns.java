@@ -5,6 +5,7 @@ import io.kvorum.server.agent.dns.DnsServer;
 import io.kvorum.server.agent.dns.DnsSettings;
 import io.kvorum.server.agent.dns.WatchedServices;
 import io.kvorum.server.agent.saved.SavedState;
+import io.kvorum.server.duty.Duties;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
@@ -13,7 +14,6 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.random.RandomGenerator;
 
 /**
@@ -34,13 +34,10 @@ final class ServiceDns implements MetricSource, AutoCloseable {
    * @throws IOException if an address cannot be bound
    */
   ServiceDns(
-      DiscoverySettings settings,
-      Optional<SavedState> saved,
-      ScheduledExecutorService timer,
-      RandomGenerator random)
+      DiscoverySettings settings, Optional<SavedState> saved, Duties duties, RandomGenerator random)
       throws IOException {
     forwards = !settings.dns().forward().isEmpty();
-    services = new WatchedServices(settings.services(), saved, timer, random);
+    services = new WatchedServices(settings.services(), saved, duties, random);
     try {
       server = DnsServer.open(settings.dns(), services);
     } catch (IOException e) {

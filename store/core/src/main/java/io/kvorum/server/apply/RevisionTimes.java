@@ -10,22 +10,27 @@ import java.util.List;
  *
  * <p>The index is a list of adjacent spans of revisions. A second that is not positive means that
  * the span's time is unknown, and that the clock is trusted again from the negated second on. The
- * absolute seconds never decrease. The first span is always unknown.
+ * absolute seconds never decrease. The first span is always unknown. A thinned span has the second
+ * of its last write.
  */
 public final class RevisionTimes {
-  /** They take 2 MiB. A full index drops its oldest quarter. */
+  /** They take 2 MiB. A full index thins its oldest quarter. */
   static final int SPANS_MAX = 1 << 17;
+
+  /** A thinned span is at least this many times shorter than its age. */
+  private static final int AGE_PER_WIDTH = 1_024;
 
   /** Without this limit, a clock that was a year ahead would cost the times of a year. */
   private static final long DISTRUST_SECONDS_MAX = 3_600;
 
   /** The revisions above {@code after}, up to {@code last}, at a position of the index. */
-  public record Span(int position, long after, long last, long second) {}
+  public record Span(int position, long after, long last, long second, boolean thinned) {}
 
   private long[] revisions = new long[16];
   private long[] seconds = new long[16];
   private int newest;
   private int firstUnsaved;
+  private int lastThinned;
 
   /**
    * Notes the revision after an entry. After an unknown span, an entry without a write counts too,
@@ -66,18 +71,51 @@ public final class RevisionTimes {
 
   /** Gives this second to the new revisions up to this one. */
   public synchronized void extend(long revision, long second) {
-    if (second != seconds[newest] && ++newest == seconds.length) {
-      int dropped = newest == SPANS_MAX ? SPANS_MAX / 4 : 0;
-      int end = dropped + Math.min(2 * newest, SPANS_MAX);
-      revisions = Arrays.copyOfRange(revisions, dropped, end);
-      seconds = Arrays.copyOfRange(seconds, dropped, end);
-      seconds[0] = 0;
-      newest -= dropped;
-      markUnsaved();
+    lastThinned = Math.min(lastThinned, newest);
+    if (second != seconds[newest] && ++newest == SPANS_MAX) {
+      thin();
+    } else if (newest == seconds.length) {
+      revisions = Arrays.copyOf(revisions, 2 * newest);
+      seconds = Arrays.copyOf(seconds, 2 * newest);
     }
     revisions[newest] = revision;
     seconds[newest] = second;
     firstUnsaved = Math.min(firstUnsaved, newest);
+  }
+
+  /** Merges neighbours in the oldest quarter, which at least halves it. */
+  private void thin() {
+    int old = SPANS_MAX / 4;
+    int exact = SPANS_MAX - old;
+    int kept = 0;
+    for (int i = 1; i < old; i++) {
+      long second = Math.abs(seconds[i]);
+      // The age counts a second for each exact span, because the newest time may be wrong.
+      long width = Long.highestOneBit((Math.abs(seconds[old]) - second + exact) / AGE_PER_WIDTH);
+      boolean near = kept > 0 && Math.abs(seconds[kept]) / width == second / width;
+      if (near || kept == old / 2) {
+        seconds[kept] = near && seconds[kept] > 0 ? seconds[i] : -second;
+      } else {
+        seconds[++kept] = seconds[i];
+      }
+      revisions[kept] = revisions[i];
+    }
+    System.arraycopy(revisions, old, revisions, kept + 1, exact);
+    System.arraycopy(seconds, old, seconds, kept + 1, exact);
+    lastThinned = kept;
+    newest = kept + 1 + exact;
+    markUnsaved();
+  }
+
+  /** Notes that all spans so far are thinned. */
+  public synchronized void markThinned() {
+    lastThinned = newest;
+  }
+
+  /** Returns the latest second, up to this one, for which {@link #revisionBefore} is exact. */
+  public synchronized long roundDown(long second) {
+    int next = firstAtLeast(seconds, second);
+    return next <= lastThinned && revisionBefore(second) > 0 ? seconds[next - 1] + 1 : second;
   }
 
   /** Returns the second in which a revision was written, or 0 if that is unknown. */
@@ -110,7 +148,8 @@ public final class RevisionTimes {
   public synchronized List<Span> takeUnsaved(int limit) {
     List<Span> spans = new ArrayList<>();
     for (int i = firstUnsaved; i <= newest && spans.size() < limit; i++) {
-      spans.add(new Span(i, i == 0 ? 0 : revisions[i - 1], revisions[i], seconds[i]));
+      boolean thinned = i > 0 && i <= lastThinned;
+      spans.add(new Span(i, i == 0 ? 0 : revisions[i - 1], revisions[i], seconds[i], thinned));
     }
     firstUnsaved += spans.size();
     return spans;

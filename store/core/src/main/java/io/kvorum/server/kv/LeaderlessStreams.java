@@ -6,14 +6,13 @@ import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.kvorum.client.EtcdError;
 import io.kvorum.raft.RaftStatus;
+import io.kvorum.server.duty.Duties;
 import io.kvorum.server.front.CloseOnceCall;
 import java.lang.System.Logger.Level;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
@@ -40,8 +39,8 @@ public final class LeaderlessStreams {
    *
    * @param electionMillis the election timeout
    */
-  public LeaderlessStreams start(ScheduledExecutorService timer, int electionMillis) {
-    timer.scheduleWithFixedDelay(this::look, electionMillis, electionMillis, TimeUnit.MILLISECONDS);
+  public LeaderlessStreams start(Duties duties, int electionMillis) {
+    duties.every("leaderless-streams", electionMillis, this::look);
     return this;
   }
 

@@ -36,7 +36,7 @@ public record TimesService(Kernel kernel, RevisionTimes times, InstantSource clo
       // The index also has the revisions of a batch that is not published yet.
       response.setRevision(Math.min(revision, response.getHeader().getRevision()));
     }
-    return response.setTimeMillis(second * 1_000).build();
+    return response.setTimeMillis(times.roundDown(second) * 1_000).build();
   }
 
   @Override

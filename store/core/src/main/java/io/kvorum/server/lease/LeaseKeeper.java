@@ -7,14 +7,14 @@ import io.kvorum.protocol.etcdserverpb.LeaseCheckpointResponse;
 import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.Kernel;
+import io.kvorum.server.duty.Duties;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
@@ -58,6 +58,7 @@ public final class LeaseKeeper implements MetricSource, AutoCloseable {
 
   private final Lessor lessor;
   private final Kernel kernel;
+  private final Executor thread;
   private final Executor executor;
   private final Revocations revocations;
   private final LeaseTimes checkpoints = new LeaseTimes(lease -> Lease.deadlineAfter(lease.checkpointBase(), CHECKPOINT_SECONDS));
@@ -67,7 +68,8 @@ public final class LeaseKeeper implements MetricSource, AutoCloseable {
   private boolean checkpointing;
   private long keptTerm;
   private long checkedAt;
-  private ScheduledFuture<?> schedule;
+  private Optional<RuntimeException> failure = Optional.empty();
+  private volatile boolean closed;
   private volatile CompletableFuture<?> release = CompletableFuture.completedFuture(null);
 
   /**
@@ -80,7 +82,8 @@ public final class LeaseKeeper implements MetricSource, AutoCloseable {
     this.lessor = lessor;
     this.kernel = kernel;
     this.confirmedNanos = TimeUnit.MILLISECONDS.toNanos(Math.min(kernel.limits().electionMillis(), CONFIRMED_MILLIS_MAX)) * CONFIRMED_PERCENT / 100;
-    this.executor = task -> hand(task, executor);
+    this.thread = executor;
+    this.executor = task -> hand(() -> runOrNoteFailure(task), executor);
     this.revocations = new Revocations(lessor, kernel.proposals(), this.executor, batching);
     lessor.onLeadership(() -> this.executor.execute(this::check));
   }
@@ -94,16 +97,32 @@ public final class LeaseKeeper implements MetricSource, AutoCloseable {
     }
   }
 
-  /** Begins the periodic checks. The timer's threads only hand over. */
-  public void start(ScheduledExecutorService timer) {
-    Runnable poll =
-        () -> {
-          lessor.clock().tick();
-          if (lessor.leadTerm() != 0) {
-            executor.execute(this::poll);
-          }
-        };
-    schedule = timer.scheduleWithFixedDelay(poll, POLL_MILLIS, POLL_MILLIS, TimeUnit.MILLISECONDS);
+  /** A round continues in callbacks, whose failure the next poll reports as its own. */
+  private void runOrNoteFailure(Runnable task) {
+    try {
+      task.run();
+    } catch (RuntimeException e) {
+      failure = Optional.of(e);
+    }
+  }
+
+  /** Begins the periodic checks. */
+  public void start(Duties duties) {
+    duties.every("lease-clock", POLL_MILLIS, lessor.clock()::tick);
+    duties.repeat("lease-expiry", thread, POLL_MILLIS, POLL_MILLIS, this::pollIfLeader);
+  }
+
+  private long pollIfLeader() {
+    if (failure.isPresent()) {
+      RuntimeException earlier = failure.get();
+      failure = Optional.empty();
+      throw earlier;
+    }
+    if (closed || lessor.leadTerm() == 0) {
+      return CHECK_MILLIS;
+    }
+    poll();
+    return POLL_MILLIS;
   }
 
   /** Keeps the leases' time from running on this member until the future completes. Call it before consensus starts. */
@@ -115,9 +134,7 @@ public final class LeaseKeeper implements MetricSource, AutoCloseable {
   @Override
   public void close() {
     lessor.onLeadership(() -> {});
-    if (schedule != null) {
-      schedule.cancel(false);
-    }
+    closed = true;
   }
 
   /**
@@ -183,7 +200,12 @@ public final class LeaseKeeper implements MetricSource, AutoCloseable {
     confirming = true;
     Completion<Void> applied =
         Completion.of(_ -> executor.execute(() -> lead(term)), _ -> executor.execute(() -> confirming = false));
-    kernel.reads().await(recording(applied));
+    try {
+      kernel.reads().await(recording(applied));
+    } catch (RuntimeException e) {
+      confirming = false;
+      throw e;
+    }
   }
 
   private void lead(long term) {

@@ -6,10 +6,9 @@ import io.kvorum.raft.RepairStatus;
 import io.kvorum.raft.log.LogCorruptException;
 import io.kvorum.raft.log.LogScrubber;
 import io.kvorum.raft.log.SegmentedLog;
+import io.kvorum.server.duty.Duties;
 import java.util.Optional;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -41,6 +40,9 @@ public final class WalRepairMonitor {
   private long reportedBytes;
   private int reportedCopyRepairs;
 
+  // Only the scrubbing thread uses this field.
+  private long passBytes;
+
   /**
    * Reports the damage with which the log was opened.
    *
@@ -60,33 +62,18 @@ public final class WalRepairMonitor {
    * @param scrubbing may wait for the disk
    */
   public void start(
-      Supplier<RepairStatus> status,
-      ScheduledExecutorService timer,
-      ScheduledExecutorService scrubbing) {
-    var _ =
-        timer.scheduleWithFixedDelay(
-            () -> check(status.get()), CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
-    var _ =
-        scrubbing.scheduleWithFixedDelay(
-            scrubber::findMissingFiles, LIST_MILLIS, LIST_MILLIS, TimeUnit.MILLISECONDS);
-    scrubAfter(PASS_PAUSE_MILLIS_MIN, scrubbing, 0);
+      Supplier<RepairStatus> status, Duties duties, ScheduledExecutorService scrubbing) {
+    duties.every("wal-repair", CHECK_MILLIS, () -> check(status.get()));
+    duties.every("wal-files", scrubbing, LIST_MILLIS, LIST_MILLIS, scrubber::findMissingFiles);
+    duties.repeat(
+        "wal-scrub", scrubbing, PASS_PAUSE_MILLIS_MIN, PASS_PAUSE_MILLIS_MIN, this::scrub);
   }
 
-  private void scrubAfter(long millis, ScheduledExecutorService thread, long passBytes) {
-    try {
-      var _ = thread.schedule(() -> scrub(thread, passBytes), millis, TimeUnit.MILLISECONDS);
-    } catch (RejectedExecutionException stopping) {
-      // The member is shutting down.
-    }
-  }
-
-  private void scrub(ScheduledExecutorService thread, long passBytes) {
+  private long scrub() {
     long bytes = scrubber.step(STEP_BYTES);
-    if (bytes < 0) {
-      scrubAfter(Math.max(PASS_PAUSE_MILLIS_MIN, passBytes / AVERAGE_BYTES_PER_MILLI), thread, 0);
-    } else {
-      scrubAfter(STEP_PAUSE_MILLIS, thread, passBytes + bytes);
-    }
+    long passPauseMillis = Math.max(PASS_PAUSE_MILLIS_MIN, passBytes / AVERAGE_BYTES_PER_MILLI);
+    passBytes = bytes < 0 ? 0 : passBytes + bytes;
+    return bytes < 0 ? passPauseMillis : STEP_PAUSE_MILLIS;
   }
 
   private void check(RepairStatus status) {

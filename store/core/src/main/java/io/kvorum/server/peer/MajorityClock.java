@@ -1,18 +1,23 @@
 package io.kvorum.server.peer;
 
 import io.kvorum.raft.node.TimeSource;
+import java.time.InstantSource;
 
 /**
  * Gives log entries the time of most members, so that one leader's wrong clock misleads no restore.
  */
-public record MajorityClock(TimeSource own, PeerTransport peers) implements TimeSource {
+public record MajorityClock(InstantSource own, PeerTransport peers) implements TimeSource {
   @Override
   public long nanoTime() {
-    return own.nanoTime();
+    return System.nanoTime();
   }
 
   @Override
   public long wallMillis() {
-    return ClockOffset.majorityMillis(peers.meter().clocks(), own.wallMillis(), own.nanoTime());
+    // The probes compare the machines' clocks, so the correction is relative to this machine's.
+    long machine = System.currentTimeMillis();
+    return own.millis()
+        + ClockOffset.majorityMillis(peers.meter().clocks(), machine, nanoTime())
+        - machine;
   }
 }

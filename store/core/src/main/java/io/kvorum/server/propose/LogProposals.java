@@ -18,6 +18,7 @@ import io.kvorum.server.apply.PutCost;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.Limits;
 import io.kvorum.server.base.Proposals;
+import io.kvorum.server.duty.Duties;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
@@ -114,9 +115,9 @@ public final class LogProposals implements Proposals, MetricSource, AutoCloseabl
   }
 
   /** Begins to give up calls that wait too long and to watch the disk's reserve. */
-  public LogProposals start() {
-    timer.scheduleWithFixedDelay(() -> calls.sweep(node::status), SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
-    timer.scheduleWithFixedDelay(this::followDiskSpace, SPACE_MILLIS, SPACE_MILLIS, TimeUnit.MILLISECONDS);
+  public LogProposals start(Duties duties) {
+    duties.every("request-timeouts", SWEEP_MILLIS, () -> calls.sweep(node::status));
+    duties.every("space-alarm", SPACE_MILLIS, this::followDiskSpace);
     return this;
   }
 

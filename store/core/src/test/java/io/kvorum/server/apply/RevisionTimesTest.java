@@ -58,13 +58,25 @@ class RevisionTimesTest {
   }
 
   @Test
-  void aFullIndexForgetsTheOldestTimes() {
-    writeAt(LongStream.rangeClosed(1, 2 * RevisionTimes.SPANS_MAX).toArray());
+  void aFullIndexThinsTheOldestTimes() {
+    int end = 40 * 86_400;
+    LongStream.rangeClosed(1, end).forEach(this::writeAt);
     assertThat(times.takeUnsaved(revision).size()).isLessThanOrEqualTo(RevisionTimes.SPANS_MAX);
-    long oldest = (long) revision - RevisionTimes.SPANS_MAX * 3 / 4 + 1;
-    assertThat(times.secondOf(oldest)).isEqualTo(oldest);
-    assertThat(times.secondOf(oldest - 1)).isZero();
-    assertThat(times.secondOf(1)).isZero();
+    for (long second = 10_000; second < end; second += 97) {
+      long error = end - second < 98_000 ? 0 : (end - second) / 1_000;
+      assertThat(times.secondOf(second)).isBetween(second, second + error);
+      assertThat(times.roundDown(second)).isBetween(second - error, second);
+      assertThat(times.revisionBefore(second)).isEqualTo(times.roundDown(second) - 1);
+    }
+  }
+
+  @Test
+  void thinningGivesNoTimeToAnUnknownRevision() {
+    LongStream.rangeClosed(1, 400_000).forEach(second -> writeAt(second % 5_000 == 0 ? 0 : second));
+    for (long unknown = 5_000; unknown <= revision; unknown += 5_000) {
+      assertThat(times.secondOf(unknown)).isZero();
+      assertThat(times.secondOf(unknown - 1_000)).isPositive();
+    }
   }
 
   @Test

@@ -31,6 +31,8 @@ import io.kvorum.server.base.WorkProgress;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.History;
 import io.kvorum.server.cluster.Members;
+import io.kvorum.server.duty.Duties;
+import io.kvorum.server.duty.DutyClock;
 import io.kvorum.server.lease.Lessor;
 import io.kvorum.server.propose.LogProposals;
 import io.kvorum.server.propose.PendingCalls;
@@ -96,7 +98,7 @@ final class RealMember implements AutoCloseable {
         RaftDriver.open(
             RaftConfig.defaults(id), DriverOptions.of(100, 1_000), log, start, checkpointingOften(machine), transport, loop, TimeSource.SYSTEM,
             bound -> ThreadLocalRandom.current().nextInt(bound), FailPoint.NONE);
-    proposals = new LogProposals(id, node, calls, new SpaceQuota(new WalBacklog(() -> false, System::nanoTime), id, store, () -> Optional.of(store.diskSpace()), alarms, limits::quotaBytes, lease -> 0), limits, timer).start();
+    proposals = new LogProposals(id, node, calls, new SpaceQuota(new WalBacklog(() -> false, System::nanoTime), id, store, () -> Optional.of(store.diskSpace()), alarms, limits::quotaBytes, lease -> 0), limits, timer).start(new Duties(DutyClock.SYSTEM, timer));
     receiver = new SnapshotReceiver(directory, store, node, failPoint, progress, _ -> {}, () -> History.UNKNOWN, WriteGuard.NONE);
     PeerService service = new PeerService(self, members, transport, node, receiver, null, null, null, (chain, index) -> {});
     server =

@@ -8,6 +8,7 @@ import io.kvorum.server.cluster.LeaderDuties;
 import io.kvorum.server.cluster.Members;
 import io.kvorum.server.cluster.Publisher;
 import io.kvorum.server.config.ServerConfig;
+import io.kvorum.server.duty.Duties;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.standby.StandbySupervisor;
 import java.security.SecureRandom;
@@ -59,10 +60,13 @@ final class Announcer {
             FeatureLevel.SUPPORTED);
       }
     }
-    member.every(DUTIES_FIRST_MILLIS, DUTIES_MILLIS, duties);
+    Duties periodic = member.threads().duties();
+    periodic.every(
+        "cluster-version", periodic.timer(), DUTIES_FIRST_MILLIS, DUTIES_MILLIS, duties::run);
     var history =
         new HistoryIdAssigner(members, consensus::status, consensus.proposals, new SecureRandom());
-    member.every(DUTIES_FIRST_MILLIS, DUTIES_MILLIS, history);
+    periodic.every(
+        "history-id", periodic.timer(), DUTIES_FIRST_MILLIS, DUTIES_MILLIS, history::run);
   }
 
   /**

@@ -58,7 +58,7 @@ final class ClientFront {
     node = member.node();
     LeaderlessStreams streams =
         new LeaderlessStreams(node::status)
-            .start(member.threads().timer(), kernel.limits().electionMillis());
+            .start(member.threads().duties(), kernel.limits().electionMillis());
     callRules = new CallRules(node::status, streams);
     memberHealth =
         new MemberHealth(

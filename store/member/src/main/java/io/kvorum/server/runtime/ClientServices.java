@@ -42,7 +42,6 @@ import io.kvorum.server.usage.UsageService;
 import io.kvorum.server.watch.WatchService;
 import java.lang.management.ManagementFactory;
 import java.security.SecureRandom;
-import java.time.Instant;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -153,7 +152,8 @@ final class ClientServices {
         maintenance(member, shared, own, health).bindService(),
         new UsageService(kernel, access, threads.usage()).bindService(),
         quotas.bindService(),
-        TimesGrpc.bindService(new TimesService(kernel, replica.machine().times(), Instant::now)),
+        TimesGrpc.bindService(
+            new TimesService(kernel, replica.machine().times(), threads.duties().clock())),
         admin(member, shared, own).bindService(),
         new StandbyService(shared.standby, lease, threads.programs()).bindService(),
         shared.load.service().bindService(),
@@ -216,7 +216,7 @@ final class ClientServices {
             members.view().members().keySet().stream()
                 .filter(id -> id != member.kernel().memberId())
                 .forEach(id -> calls.keepLog(id, chain, index));
-    var workers = new BackupService.Workers(threads.senders(), threads.workers(), threads.timer());
+    var workers = new BackupService.Workers(threads.senders(), threads.workers(), threads.duties());
     return new BackupService(
         member.kernel(), own.state, own.chains, news, members, workers, random);
   }

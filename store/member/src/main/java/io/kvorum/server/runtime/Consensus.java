@@ -12,6 +12,7 @@ import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.Members;
 import io.kvorum.server.config.CurrentConfig;
 import io.kvorum.server.config.ServerConfig;
+import io.kvorum.server.duty.Duties;
 import io.kvorum.server.peer.PeerIdentity;
 import io.kvorum.server.peer.PeerTransport;
 import io.kvorum.server.peer.RepairClient;
@@ -38,7 +39,7 @@ final class Consensus {
   final CompletableFuture<Throwable> failure = new CompletableFuture<>();
 
   final Replica replica;
-  final Runnable saveTimes;
+  final Duties.Task saveTimes;
   final PeerIdentity identity;
   final LostDataGuard lostData;
   final MemberSpace space;

@@ -5,6 +5,7 @@ import com.google.gson.JsonObject;
 import io.kvorum.server.cluster.ClusterFlags;
 import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.cluster.Members;
+import io.kvorum.server.duty.Duties;
 import io.kvorum.server.front.HttpResponse;
 import io.kvorum.server.front.HttpRoutes;
 import io.kvorum.server.logging.Log;
@@ -13,7 +14,6 @@ import io.kvorum.server.runtime.directory.StartException;
 import java.math.BigInteger;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -105,10 +105,8 @@ final class EtcdPeerGuard {
   }
 
   /** Keeps checking for etcd peers that start later. {@code stop} shuts this member down. */
-  void watch(ScheduledExecutorService timer, Consumer<Throwable> stop) {
-    var _ =
-        timer.scheduleWithFixedDelay(
-            () -> check(stop), CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+  void watch(Duties duties, Consumer<Throwable> stop) {
+    duties.every("etcd-peers", CHECK_MILLIS, () -> check(stop));
   }
 
   private void check(Consumer<Throwable> stop) {

@@ -13,7 +13,6 @@ import io.kvorum.server.load.LoadTable;
 import io.kvorum.server.load.SlowRequests;
 import io.kvorum.server.peer.PeerCalls;
 import io.kvorum.server.peer.SlowLeaderMonitor;
-import java.util.concurrent.TimeUnit;
 
 /** The parts that count and admit the calls of clients, wired to the current configuration. */
 record LoadControl(LoadInterceptor interceptor, Admission admission, LoadService service) {
@@ -28,14 +27,7 @@ record LoadControl(LoadInterceptor interceptor, Admission admission, LoadService
       Threads threads,
       InboundBudget inbound) {
     LoadTable table = new LoadTable(System::nanoTime);
-    var _ =
-        threads
-            .timer()
-            .scheduleWithFixedDelay(
-                table::rotate,
-                LoadTable.INTERVAL_SECONDS,
-                LoadTable.INTERVAL_SECONDS,
-                TimeUnit.SECONDS);
+    threads.duties().every("load-table", LoadTable.INTERVAL_SECONDS * 1_000L, table::rotate);
     SlowRequests slow = new SlowRequests();
     Admission admission =
         new Admission(
@@ -72,14 +64,7 @@ record LoadControl(LoadInterceptor interceptor, Admission admission, LoadService
             interceptor,
             monitor,
             threads.programs());
-    var _ =
-        threads
-            .timer()
-            .scheduleWithFixedDelay(
-                service::shareDemand,
-                Admission.DEMAND_MILLIS,
-                Admission.DEMAND_MILLIS,
-                TimeUnit.MILLISECONDS);
+    threads.duties().every("demand-sharing", Admission.DEMAND_MILLIS, service::shareDemand);
     return new LoadControl(interceptor, admission, service);
   }
 }

@@ -17,6 +17,10 @@ import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.config.CurrentConfig;
 import io.kvorum.server.config.GoSyntax;
 import io.kvorum.server.config.ServerConfig;
+import io.kvorum.server.duty.Duties;
+import io.kvorum.server.duty.DutyClock;
+import io.kvorum.server.logging.Logging;
+import io.kvorum.server.maintenance.DutyProgress;
 import io.kvorum.server.maintenance.RepairLog;
 import io.kvorum.server.maintenance.Scrubber;
 import io.kvorum.server.maintenance.WalRepairMonitor;
@@ -37,6 +41,7 @@ import java.util.concurrent.TimeUnit;
 /** Composes the parts of a member without its client ports, and starts and closes them in order. */
 final class Member implements AutoCloseable {
   private static final long LOCK_CHECK_MILLIS = 500;
+  private static final long PROGRESS_MILLIS = 60_000;
   private static final long UNAPPLIED_ENTRIES_MAX = 1_000;
 
   private final Genesis genesis;
@@ -44,6 +49,7 @@ final class Member implements AutoCloseable {
   private final MemberResources opened;
   private final WalRepairMonitor walRepair;
   private final Scrubber scrubber;
+  private final DutyProgress progress;
   private final SlowLeaderMonitor slowLeader;
   final Consensus consensus;
   final Services services;
@@ -65,6 +71,7 @@ final class Member implements AutoCloseable {
     SegmentedLog log = opened.log();
     // Many threads share it, and the ids that they draw must differ between members and starts.
     Random random = new Random();
+    progress = new DutyProgress(directory.member().resolve("duties"), directory.guard());
     walRepair = new WalRepairMonitor(log, WalDamage.STATE_COPY, opened.repairs());
     SimpleTokens simple =
         new SimpleTokens(
@@ -91,7 +98,7 @@ final class Member implements AutoCloseable {
             genesis.memberId(),
             this::isFounding,
             id -> transport.connectedMillis(id) >= 0);
-    scrubber = new Scrubber(opened.store());
+    scrubber = new Scrubber(opened.store(), progress);
     ClientServices.Own own = own(config.name());
     clientServices = new ClientServices(context, services, own, random);
     List<MetricSource> sources =
@@ -102,7 +109,8 @@ final class Member implements AutoCloseable {
             consensus.reads,
             own.space(),
             slowLeader,
-            scrubber);
+            scrubber,
+            opened.threads().duties());
     content = ClientFront.content(context, services, clientServices, own, sources);
     peerPorts = new PeerPorts(consensus, services, own.chains(), etcdPeers);
   }
@@ -119,12 +127,13 @@ final class Member implements AutoCloseable {
       PeerNetwork network,
       WorkProgress progress,
       RepairLog repairs,
-      Optional<StoreDamagedException> earlier)
+      Optional<StoreDamagedException> earlier,
+      DutyClock clock)
       throws StartException, IOException {
     try {
       var opened =
           MemberResources.open(
-              current.get(), directory, genesis, network, progress, repairs, earlier);
+              current.get(), directory, genesis, network, progress, repairs, earlier, clock);
       Member member;
       try {
         member = new Member(current, genesis, network, opened);
@@ -188,7 +197,7 @@ final class Member implements AutoCloseable {
             directory.member().resolve("chains"),
             directory.guard(),
             log.holds(),
-            System::currentTimeMillis,
+            opened.threads().duties().clock()::millis,
             opened.threads().workers()),
         opened.progress(),
         opened.repairs(),
@@ -212,38 +221,36 @@ final class Member implements AutoCloseable {
 
   /** Starts consensus, the connections to the peers, and the background work. */
   void start() {
-    Threads threads = opened.threads();
+    Duties duties = opened.threads().duties();
+    var disk = opened.threads().scrubber();
     consensus.replica.watches().start();
-    consensus.proposals.start();
-    consensus.space.start(threads.timer(), threads.scrubber());
-    services.leases.start(threads.timer());
+    consensus.proposals.start(duties);
+    consensus.space.start(duties, disk);
+    services.leases.start(duties);
     consensus.transport.start(consensus.node, genesis.contacts(), consensus.snapshots);
     consensus.replica.members().listen(consensus.transport);
     consensus.node.start();
-    walRepair.start(consensus.node::repairStatus, threads.timer(), threads.scrubber());
-    var _ =
-        threads
-            .scrubber()
-            .scheduleWithFixedDelay(
-                () -> opened.directory().stopIfReplaced(consensus.failure::complete),
-                LOCK_CHECK_MILLIS,
-                LOCK_CHECK_MILLIS,
-                TimeUnit.MILLISECONDS);
-    var _ = threads.scrubber().scheduleWithFixedDelay(consensus.saveTimes, 0, 1, TimeUnit.SECONDS);
-    scrubber.start(threads.scrubber());
-    opened.storeRepairs().setAside.start(opened.store(), threads.scrubber());
-    etcdPeers.watch(threads.timer(), consensus.failure::complete);
+    walRepair.start(consensus.node::repairStatus, duties, disk);
+    Duties.Task checkLock = () -> opened.directory().stopIfReplaced(consensus.failure::complete);
+    duties.every("directory-lock", disk, LOCK_CHECK_MILLIS, LOCK_CHECK_MILLIS, checkLock);
+    duties.every("revision-times", disk, 0, 1_000, consensus.saveTimes);
+    duties.every("duty-progress", disk, PROGRESS_MILLIS, PROGRESS_MILLIS, progress::save);
+    scrubber.start(duties, disk);
+    duties.every(
+        "set-aside", disk, 0, 1_000, () -> opened.storeRepairs().setAside.trim(opened.store()));
+    etcdPeers.watch(duties, consensus.failure::complete);
     announcer.start();
     MemberContext context = consensus.context;
-    new PeriodicWork(
-            context.current(),
-            context.audited(),
-            checks.periodic(),
-            threads,
-            services.standby::isStandby)
-        .start();
-    services.standby.start();
-    context.every(0, 1_000, () -> slowLeader.tick(context.current().get().handsOver(), canLead()));
+    context.current().listen(() -> Logging.show(context.current().get().log().level()));
+    var work = new PeriodicWork(context, checks.periodic(), services.standby::isStandby, progress);
+    afterReplay(0, work::start);
+    services.standby.start(duties);
+    duties.every(
+        "slow-leader",
+        duties.timer(),
+        0,
+        1_000,
+        () -> slowLeader.tick(context.current().get().handsOver(), canLead()));
   }
 
   private boolean canLead() {
@@ -277,6 +284,7 @@ final class Member implements AutoCloseable {
 
   @Override
   public void close() {
+    opened.threads().duties().beginShutdown();
     opened.storeRepairs().stop();
     services.standby.close();
     consensus.proposals.close();
@@ -284,7 +292,7 @@ final class Member implements AutoCloseable {
     clientServices.backups.close();
     consensus.replica.watches().close();
     consensus.node.close();
-    consensus.saveTimes.run();
+    MemberResources.closeQuietly(consensus.saveTimes::run, progress::save);
     consensus.transport.close();
     consensus.received.close();
     peerPorts.close();

@@ -4,7 +4,6 @@ import io.kvorum.raft.node.RaftNode;
 import io.kvorum.server.auth.OwnProposals;
 import io.kvorum.server.base.Kernel;
 import io.kvorum.server.config.CurrentConfig;
-import java.util.concurrent.TimeUnit;
 
 /** The parts of a member that all its services are built on. */
 record MemberContext(
@@ -20,11 +19,5 @@ record MemberContext(
    */
   Kernel audited() {
     return kernel.with(new OwnProposals(telemetry.ofMember(kernel.proposals())));
-  }
-
-  /** Repeats a short task on the timer's thread until the member closes. */
-  void every(long firstMillis, long millis, Runnable task) {
-    var _ =
-        threads.timer().scheduleWithFixedDelay(task, firstMillis, millis, TimeUnit.MILLISECONDS);
   }
 }

@@ -10,6 +10,7 @@ import io.kvorum.server.base.ProcessLimits;
 import io.kvorum.server.base.WorkProgress;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.config.ServerConfig;
+import io.kvorum.server.duty.DutyClock;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.maintenance.RepairLog;
 import io.kvorum.server.runtime.directory.DataDirectory;
@@ -51,11 +52,12 @@ record MemberResources(
       PeerNetwork network,
       WorkProgress progress,
       RepairLog repairs,
-      Optional<StoreDamagedException> earlier)
+      Optional<StoreDamagedException> earlier,
+      DutyClock clock)
       throws StartException, IOException {
     HaltingFailPoint failPoint = HaltingFailPoint.of(System.getenv(HaltingFailPoint.VARIABLE));
     DiskMeter disk = new DiskMeter(System::currentTimeMillis, progress);
-    Threads threads = Threads.create(ProcessLimits.ofProcess().cores());
+    Threads threads = Threads.create(ProcessLimits.ofProcess().cores(), clock);
     MvccStore store = null;
     SegmentedLog log = null;
     try {
@@ -81,7 +83,7 @@ record MemberResources(
       var stateCopy = WalDamage.stateCopy(directory.member(), forced);
       log = WalBudget.open(directory, logOptions, store, stateCopy);
       Ledger ledger = new Ledger(new HeapBudget(MemoryShares.ofProcess().combinedBytes()));
-      Telemetry telemetry = Telemetry.open(config, ledger, threads.timer());
+      Telemetry telemetry = Telemetry.open(config, ledger, threads.duties());
       return new MemberResources(
           directory,
           threads,

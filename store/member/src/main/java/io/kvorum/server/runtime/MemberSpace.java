@@ -7,6 +7,7 @@ import io.kvorum.protocol.internal.RaftMessages;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.raft.node.DiskRoom;
+import io.kvorum.server.duty.Duties;
 import io.kvorum.server.peer.MessageGuard;
 import io.kvorum.server.propose.EntryAdmission;
 import io.kvorum.server.propose.QuorumSpace;
@@ -14,7 +15,6 @@ import io.kvorum.server.propose.SpaceShortage;
 import io.kvorum.server.runtime.directory.WalBudget;
 import java.nio.file.Path;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -81,11 +81,10 @@ final class MemberSpace {
     };
   }
 
-  void start(ScheduledExecutorService timer, ScheduledExecutorService disk) {
+  void start(Duties duties, ScheduledExecutorService disk) {
     // This makes the store repeat an allocation that has failed.
-    Runnable allocate = replica.store()::spaceLow;
-    var _ = disk.scheduleWithFixedDelay(allocate, 0, CHECK_MILLIS, TimeUnit.MILLISECONDS);
-    var _ = timer.scheduleWithFixedDelay(this::check, 0, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+    duties.every("space-allocation", disk, 0, CHECK_MILLIS, replica.store()::spaceLow);
+    duties.every("space-shortage", duties.timer(), 0, CHECK_MILLIS, this::check);
   }
 
   private void check() {

@@ -7,7 +7,6 @@ import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.raft.node.DriverOptions;
 import io.kvorum.raft.node.RaftDriver;
 import io.kvorum.raft.node.RaftNode;
-import io.kvorum.raft.node.TimeSource;
 import io.kvorum.server.base.Limits;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.Members;
@@ -63,7 +62,7 @@ record RaftOpener(
             replica.machine(),
             transport,
             network,
-            new MajorityClock(TimeSource.SYSTEM, transport),
+            new MajorityClock(opened.threads().duties().clock(), transport),
             random::nextInt,
             opened.failPoint(),
             space.room);

@@ -13,6 +13,8 @@ import io.kvorum.server.config.CurrentConfig;
 import io.kvorum.server.config.Parsed;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.config.StartupLogFields;
+import io.kvorum.server.duty.Duties;
+import io.kvorum.server.duty.DutyClock;
 import io.kvorum.server.front.BindException;
 import io.kvorum.server.front.PortTls;
 import io.kvorum.server.logging.Log;
@@ -105,8 +107,13 @@ public final class Server implements AutoCloseable {
    * @throws StartException with a reason for its user
    */
   public static Server start(CurrentConfig current, Optional<String> rootPassword) throws StartException, IOException {
+    return start(current, rootPassword, DutyClock.SYSTEM);
+  }
+
+  /** @param clock drives the periodic duties, and gives log entries and backups their times */
+  public static Server start(CurrentConfig current, Optional<String> rootPassword, DutyClock clock) throws StartException, IOException {
     try (ProgressPorts starting = ProgressPorts.begin(Activity.STARTING, System.getenv())) {
-      return start(current, rootPassword, starting, Optional.empty());
+      return start(current, rootPassword, starting, Optional.empty(), clock);
     }
   }
 
@@ -120,18 +127,18 @@ public final class Server implements AutoCloseable {
       throw new StartException("data is damaged; replace this member", config.dataDir() + " was deleted while the member was running. Put it back, or " + StartException.REPLACE);
     }
     try (ProgressPorts starting = ProgressPorts.begin(Activity.STARTING, System.getenv())) {
-      return start(current, rootPassword, starting, Optional.of(damage));
+      return start(current, rootPassword, starting, Optional.of(damage), DutyClock.SYSTEM);
     }
   }
 
-  private static Server start(CurrentConfig current, Optional<String> rootPassword, ProgressPorts starting, Optional<StoreDamagedException> earlier) throws StartException, IOException {
+  private static Server start(CurrentConfig current, Optional<String> rootPassword, ProgressPorts starting, Optional<StoreDamagedException> earlier, DutyClock clock) throws StartException, IOException {
     FirstStart firstStart = null;
     Server server = null;
     try {
       firstStart = new FirstStart(current.get().dataDir(), WalLocation.of(current.get()));
       firstStart.removeLeftovers();
       firstStart.releaseBlankWal();
-      server = compose(current, rootPassword, starting, firstStart, earlier);
+      server = compose(current, rootPassword, starting, firstStart, earlier, clock);
       return server;
     } catch (BindException taken) {
       throw new StartException("failed to start", taken.getMessage());
@@ -150,7 +157,7 @@ public final class Server implements AutoCloseable {
     }
   }
 
-  private static Server compose(CurrentConfig current, Optional<String> rootPassword, ProgressPorts starting, FirstStart firstStart, Optional<StoreDamagedException> earlier)
+  private static Server compose(CurrentConfig current, Optional<String> rootPassword, ProgressPorts starting, FirstStart firstStart, Optional<StoreDamagedException> earlier, DutyClock clock)
       throws StartException, IOException, DataDirectory.RefusedException {
     ServerConfig config = current.get();
     List<String> metricsUrls = config.listen().metricsUrls();
@@ -160,7 +167,7 @@ public final class Server implements AutoCloseable {
     ServerTls tls;
     try {
       logWarnings(config, directory);
-      repairs = RepairLog.open(directory.member().resolve("repairs"), directory.guard(), System::currentTimeMillis);
+      repairs = RepairLog.open(directory.member().resolve("repairs"), directory.guard(), clock::millis);
       starting.show(repairs);
       tls = ServerTls.open(config);
     } catch (StartException | IOException | RuntimeException e) {
@@ -194,7 +201,7 @@ public final class Server implements AutoCloseable {
           "listen-client-urls", config.listen().clientUrls(), "listen-metrics-urls", config.listen().metricsUrls(),
           "max-request-bytes", config.limits().maxRequestBytes(), "quota-backend-bytes", config.maintenance().configuredQuotaBytes(),
           "pid", ProcessHandle.current().pid()));
-      member = Member.open(current, directory, genesis, network, starting.progress(), repairs, earlier);
+      member = Member.open(current, directory, genesis, network, starting.progress(), repairs, earlier, clock);
       if (!directory.isNew()) {
         member.etcdPeers.requireNone();
       }
@@ -308,6 +315,10 @@ public final class Server implements AutoCloseable {
   /** Completes when this member has been published and lets clients in. */
   public CompletableFuture<Void> serving() {
     return serving;
+  }
+
+  public Duties duties() {
+    return member.consensus.context.threads().duties();
   }
 
   public long memberId() {

@@ -83,7 +83,7 @@ final class Services {
             replica.members(),
             new LagMeter(System.nanoTime()),
             downloads);
-    standby = new StandbySupervisor(local, () -> current.get().standby(), threads.timer());
+    standby = new StandbySupervisor(local, () -> current.get().standby());
     current.listen(standby::reload);
     Proposals writable = new StandbyProposals(withinShares(heapQuota, kernel, replica), standby);
     clients = kernel.with(new ClientProposals(member.telemetry().ofClients(writable), access));
@@ -104,7 +104,7 @@ final class Services {
     promotion = new Promotion(kernel, replica.members(), rules, changes, calls, threads.timer());
     hash = new ContentHash(kernel, threads.workers());
     load = LoadControl.start(current, kernel, access, replica, calls, monitor, threads, inbound);
-    member.every(SWEEP_MILLIS, SWEEP_MILLIS, tokens::sweep);
+    threads.duties().every("token-expiry", SWEEP_MILLIS, tokens::sweep);
   }
 
   private Proposals withinShares(Proposals log, Kernel kernel, Replica state) {

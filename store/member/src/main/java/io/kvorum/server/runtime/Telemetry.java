@@ -7,6 +7,7 @@ import io.kvorum.server.auth.AccessInterceptor;
 import io.kvorum.server.base.Proposals;
 import io.kvorum.server.config.AuditSettings;
 import io.kvorum.server.config.ServerConfig;
+import io.kvorum.server.duty.Duties;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.runtime.directory.StartException;
 import io.kvorum.server.share.Ledger;
@@ -17,7 +18,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ScheduledExecutorService;
 
 /**
  * The audit log and tracing of a member. What is off adds nothing to the path of a request.
@@ -36,13 +36,12 @@ final class Telemetry implements AutoCloseable {
     this.tracing = tracing;
   }
 
-  static Telemetry open(ServerConfig config, Ledger ledger, ScheduledExecutorService timer)
-      throws StartException {
+  static Telemetry open(ServerConfig config, Ledger ledger, Duties duties) throws StartException {
     Optional<Audit> audit = Optional.empty();
     if (config.audit().isPresent()) {
       AuditSettings settings = config.audit().get();
       try {
-        audit = Optional.of(Audit.open(settings, config.name(), ledger, timer));
+        audit = Optional.of(Audit.open(settings, config.name(), ledger, duties));
       } catch (IOException | InvalidPathException e) {
         throw unusable(e);
       }

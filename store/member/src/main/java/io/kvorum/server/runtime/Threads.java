@@ -1,5 +1,7 @@
 package io.kvorum.server.runtime;
 
+import io.kvorum.server.duty.Duties;
+import io.kvorum.server.duty.DutyClock;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -14,6 +16,7 @@ import java.util.concurrent.TimeUnit;
  * The threads beside those of consensus and network, each with a bounded queue.
  *
  * @param timer short tasks in time; hands over what takes longer
+ * @param duties all periodic work, on the timer or on one of the other threads
  * @param readers linearizable reads of ranges
  * @param diskReaders reads that have missed the page cache; a disk serves many at a time, whatever the number of cores
  * @param scrubber verifies checksums in the background
@@ -26,6 +29,7 @@ import java.util.concurrent.TimeUnit;
  */
 record Threads(
     ScheduledThreadPoolExecutor timer,
+    Duties duties,
     ExecutorService readers,
     ExecutorService diskReaders,
     ScheduledExecutorService scrubber,
@@ -45,14 +49,15 @@ record Threads(
   private static final int LEASE_TASKS_MAX = 65_536;
   private static final long STOP_MILLIS = 500;
 
-  static Threads create(int cores) {
+  static Threads create(int cores, DutyClock clock) {
     ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, named("timer"));
     timer.setRemoveOnCancelPolicy(true);
     ThreadPoolExecutor diskReaders = pool("disk-reader", DISK_READERS_MAX, READS_WAITING_MAX);
     diskReaders.setKeepAliveTime(IDLE_THREAD_SECONDS, TimeUnit.SECONDS);
     diskReaders.allowCoreThreadTimeOut(true);
     return new Threads(
-        timer, pool("reader", Math.max(1, cores), READS_WAITING_MAX), diskReaders, new ScheduledThreadPoolExecutor(1, named("scrubber")), pool("worker", 1, WORK_WAITING_MAX),
+        timer, new Duties(clock, timer),
+        pool("reader", Math.max(1, cores), READS_WAITING_MAX), diskReaders, new ScheduledThreadPoolExecutor(1, named("scrubber")), pool("worker", 1, WORK_WAITING_MAX),
         pool("usage", 1, WORK_WAITING_MAX),
         new ThreadPoolExecutor(0, SENDERS_MAX, IDLE_THREAD_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), named("snapshot")),
         pool("passwords", Math.max(1, cores / 2), LOG_INS_WAITING_MAX), pool("leases", 1, LEASE_TASKS_MAX),
@@ -69,6 +74,7 @@ record Threads(
 
   @Override
   public void close() {
+    duties.beginShutdown();
     timer.shutdownNow();
     readers.shutdown();
     diskReaders.shutdown();

@@ -3,6 +3,7 @@ package io.kvorum.server.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.server.duty.DutyClock;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -17,7 +18,7 @@ class ThreadsTest {
   void logins_wait_up_to_their_limit_and_one_more_is_refused() throws Exception {
     CountDownLatch hashed = new CountDownLatch(1);
     CountDownLatch served = new CountDownLatch(WAITING);
-    try (Threads threads = Threads.create(2)) {
+    try (Threads threads = Threads.create(2, DutyClock.SYSTEM)) {
       Future<Boolean> first =
           threads.passwords().submit(() -> hashed.await(SECONDS, TimeUnit.SECONDS));
       for (int i = 0; i < WAITING; i++) {

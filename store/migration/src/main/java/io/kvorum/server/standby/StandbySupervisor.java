@@ -22,6 +22,7 @@ import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.FeatureLevel;
 import io.kvorum.server.cluster.ClusterView;
 import io.kvorum.server.config.StandbyConfig;
+import io.kvorum.server.duty.Duties;
 import io.kvorum.server.lease.LeaseSource;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.tls.ClientTlsFiles;
@@ -36,7 +37,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -60,7 +60,6 @@ public final class StandbySupervisor implements AutoCloseable {
 
   private final LocalCluster local;
   private final Supplier<StandbyConfig> config;
-  private final ScheduledExecutorService timer;
   private final LagMeter lag;
   private final SourceLogin login;
   private final int levelAtStart;
@@ -89,18 +88,16 @@ public final class StandbySupervisor implements AutoCloseable {
   private StandbyStatus.State logged = StandbyStatus.State.NONE;
   private boolean closed;
 
-  public StandbySupervisor(
-      LocalCluster local, Supplier<StandbyConfig> config, ScheduledExecutorService timer) {
+  public StandbySupervisor(LocalCluster local, Supplier<StandbyConfig> config) {
     this.local = local;
     this.lag = local.lag();
     this.login = new SourceLogin(local.clusterId());
     this.config = config;
-    this.timer = timer;
     this.settings = config.get();
     this.levelAtStart = announcedLevel();
   }
 
-  public void start() {
+  public void start(Duties duties) {
     try (Stream<Path> leftovers =
         CheckedFiles.isDirectory(local.snapshots())
             ? Files.list(local.snapshots())
@@ -116,7 +113,15 @@ public final class StandbySupervisor implements AutoCloseable {
           "error",
           failed.toString());
     }
-    timer.execute(this::tick);
+    duties.repeat(
+        "standby",
+        duties.timer(),
+        0,
+        IDLE_TICK_MILLIS,
+        () -> {
+          tick();
+          return isStandby() ? STANDBY_TICK_MILLIS : IDLE_TICK_MILLIS;
+        });
   }
 
   /**
@@ -225,8 +230,6 @@ public final class StandbySupervisor implements AutoCloseable {
     if (closed) {
       return;
     }
-    timer.schedule(
-        this::tick, isStandby() ? STANDBY_TICK_MILLIS : IDLE_TICK_MILLIS, TimeUnit.MILLISECONDS);
     StoredStandby state = local.state();
     RaftStatus raft = local.kernel().raft().get();
     lag.memberIsAt(System.nanoTime(), local.revision());

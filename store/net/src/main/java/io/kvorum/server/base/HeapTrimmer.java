@@ -33,7 +33,7 @@ import java.util.function.LongSupplier;
 public final class HeapTrimmer {
   static final int IDLE_CHECKS = 60;
   static final long PAUSE_MILLIS = 100;
-  private static final long CHECK_MILLIS = 1_000;
+  public static final long CHECK_MILLIS = 1_000;
   private static final String NATIVE_OLD_GENERATION = "old generation space";
 
   /** The names of the serial collector in the JVM and in the native executable. */
@@ -90,17 +90,10 @@ public final class HeapTrimmer {
     this.knownBytes = collectedBytes;
   }
 
-  /** Starts a thread that trims this process's heap. The current heap size is the baseline. */
-  public static void start(long minGrowthBytes) {
-    start(minGrowthBytes, PauseLimit.NONE);
-  }
-
-  /** As {@link #start(long)}, for a process that must not pause for long. */
-  public static void start(long minGrowthBytes, PauseLimit pauseLimit) {
-    HeapTrimmer keeper =
-        new HeapTrimmer(
-            minGrowthBytes, heapSize(), System::nanoTime, HeapTrimmer::collectIfSerial, pauseLimit);
-    Thread.ofPlatform().daemon().name("heap").start(() -> run(keeper));
+  /** Returns a trimmer for this process. Call {@link #check} every {@link #CHECK_MILLIS}. */
+  public static HeapTrimmer ofProcess(long minGrowthBytes, PauseLimit pauseLimit) {
+    return new HeapTrimmer(
+        minGrowthBytes, heapSize(), System::nanoTime, HeapTrimmer::collectIfSerial, pauseLimit);
   }
 
   private static LongSupplier heapSize() {
@@ -114,17 +107,6 @@ public final class HeapTrimmer {
     return Runtime.getRuntime()::totalMemory;
   }
 
-  private static void run(HeapTrimmer keeper) {
-    try {
-      while (true) {
-        Thread.sleep(CHECK_MILLIS);
-        keeper.check();
-      }
-    } catch (InterruptedException ended) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
   private static void collectIfSerial() {
     if (ManagementFactory.getGarbageCollectorMXBeans().stream()
         .map(GarbageCollectorMXBean::getName)
@@ -133,7 +115,7 @@ public final class HeapTrimmer {
     }
   }
 
-  void check() {
+  public void check() {
     long now = heapBytes.getAsLong();
     idleChecks = now == knownBytes ? idleChecks + 1 : 0;
     grownSinceIdleBytes += Math.max(0, now - knownBytes);

@@ -6,6 +6,7 @@ import io.kvorum.server.apply.ChangeListener;
 import io.kvorum.server.auth.AccessInterceptor;
 import io.kvorum.server.base.Proposals;
 import io.kvorum.server.config.AuditSettings;
+import io.kvorum.server.duty.Duties;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.share.Ledger;
 import io.kvorum.server.watch.WatchGuard;
@@ -14,8 +15,6 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 
 /** A member's audit log, with the hooks that feed it. */
 public final class Audit implements AutoCloseable {
@@ -33,13 +32,8 @@ public final class Audit implements AutoCloseable {
     this.ledger = ledger;
   }
 
-  /**
-   * Opens the output and starts writing.
-   *
-   * @param timer reports problems; its owner ends it
-   */
-  public static Audit open(
-      AuditSettings settings, String member, Ledger ledger, ScheduledExecutorService timer)
+  /** Opens the output and starts writing. */
+  public static Audit open(AuditSettings settings, String member, Ledger ledger, Duties duties)
       throws IOException {
     long queueBytes = Math.min(QUEUE_BYTES_MAX, Runtime.getRuntime().maxMemory() / HEAP_SHARE);
     AuditLog log =
@@ -50,7 +44,7 @@ public final class Audit implements AutoCloseable {
             queueBytes,
             settings.refusesChanges(),
             System::nanoTime);
-    timer.scheduleWithFixedDelay(log::report, 1, 1, TimeUnit.SECONDS);
+    duties.every("audit-report", 1_000, log::report);
     return new Audit(log, ledger);
   }
 

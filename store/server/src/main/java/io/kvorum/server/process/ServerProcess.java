@@ -107,9 +107,7 @@ public class ServerProcess {
     try {
       Optional<String> rootPassword = RootPasswordFile.read(System.getenv());
       Server server = earlier.isPresent() ? Server.restart(config, rootPassword, earlier.get()) : Server.start(config, rootPassword);
-      if (earlier.isEmpty()) {
-        HeapTrimmer.start(HEAP_GROWTH_BYTES, this::pauseLimitMillis);
-      }
+      server.duties().every("heap-trim", HeapTrimmer.CHECK_MILLIS, HeapTrimmer.ofProcess(HEAP_GROWTH_BYTES, server::pauseLimitMillis)::check);
       starting.complete(server);
       server.serving().thenRun(() -> Thread.ofPlatform().daemon().name("notify").start(() -> notifyServiceManager(System.getenv("NOTIFY_SOCKET"))));
       server.failure().thenAccept(cause -> end.complete(ended(server, cause)));
@@ -121,11 +119,6 @@ public class ServerProcess {
       fatal("failed to start", unexpected.getMessage(), DataState.of(unexpected));
       end.complete(new End.Failed(unexpected));
     }
-  }
-
-  private long pauseLimitMillis(boolean idle) {
-    Server server = started.getNow(null);
-    return server == null ? 0 : server.pauseLimitMillis(idle);
   }
 
   /**

@@ -2,10 +2,16 @@ package io.kvorum.server.architecture;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -24,6 +30,32 @@ class ArchitectureTest {
         .that().resideInAPackage("io.kvorum.raft.core..")
         .should().dependOnClassesThat().resideInAnyPackage("java.io..", "java.nio.file..", "java.nio.channels..", "java.net..", "java.util.concurrent..", "java.time..", "io.kvorum.raft.log..")
         .check(CLASSES);
+  }
+
+  /** An executor silently ends a periodic task at its first exception. The two exceptions tick for one DNS query and for one stream. */
+  @Test
+  void periodic_work_is_a_supervised_duty() {
+    assertThat(callers(".*[.](scheduleAtFixedRate|scheduleWithFixedDelay)|Timer[.].*")).containsExactlyInAnyOrder("Exchange", "InboundStreams");
+  }
+
+  /** A task that schedules itself again, or a loop that sleeps, is periodic work too. */
+  @Test
+  void only_the_listed_classes_wait_for_a_time() throws IOException {
+    assertThat(callers(".*(Executor|ExecutorService|EventLoop|Group|Context)[.]schedule|(Thread|TimeUnit)[.]sleep|LockSupport[.]parkNanos|.*[.]delayedExecutor"))
+        .as("give periodic work to Duties, and list any other wait in timers.txt")
+        .containsExactlyInAnyOrderElementsOf(Files.readAllLines(Path.of("src/test/resources/timers.txt")).stream().filter(line -> !line.startsWith("#")).toList());
+  }
+
+  /** Returns the source files of the member and the agent that use such a method. */
+  private static List<String> callers(String method) {
+    Pattern wanted = Pattern.compile(method);
+    return CLASSES.stream()
+        .filter(type -> type.getSource().orElseThrow().getUri().toString().matches(".*(store/|kvorum-)(net|config|core|member|agent|observability|migration)(/target/|-[0-9]).*"))
+        .flatMap(type -> type.getAccessesFromSelf().stream())
+        .filter(access -> wanted.matcher(access.getTargetOwner().getSimpleName() + "." + access.getName()).matches())
+        .map(access -> access.getSourceCodeLocation().getSourceFileName().replace(".java", ""))
+        .distinct()
+        .toList();
   }
 
   @Test

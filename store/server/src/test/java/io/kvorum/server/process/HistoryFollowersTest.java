@@ -22,6 +22,8 @@ import io.kvorum.server.agent.copy.CopyRig;
 import io.kvorum.server.agent.copy.WatchClient;
 import io.kvorum.server.agent.dns.WatchedServices;
 import io.kvorum.server.base.Pages;
+import io.kvorum.server.duty.Duties;
+import io.kvorum.server.duty.DutyClock;
 import io.kvorum.server.mirror.MirrorCommand;
 import io.kvorum.server.runtime.FixedAddressMembers;
 import io.kvorum.server.runtime.LoneMember;
@@ -110,7 +112,7 @@ class HistoryFollowersTest {
     return new WatchedServices(
         new WatchedServices.Settings("s", Duration.ZERO, Duration.ZERO),
         Optional.empty(),
-        timer,
+        new Duties(DutyClock.SYSTEM, timer),
         new Random(1));
   }
 

@@ -11,6 +11,7 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.server.agent.saved.SavedState;
 import io.kvorum.server.base.Limits;
+import io.kvorum.server.duty.Duties;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
 import io.kvorum.server.watch.RoutedWatchService;
@@ -21,9 +22,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
@@ -46,7 +44,7 @@ public final class LocalCopy implements MetricSource, AutoCloseable {
   private final Settings settings;
   private final Optional<SavedState> saved;
   private final List<Span> spans;
-  private final ScheduledExecutorService timer;
+  private final Duties duties;
   private final LongSupplier nanoClock;
   private final CopyStore store = new CopyStore();
   private final CopyCounters counters = new CopyCounters();
@@ -61,7 +59,6 @@ public final class LocalCopy implements MetricSource, AutoCloseable {
   private volatile State state = new State.Loading();
   private volatile RoutedWatchService watches;
   private volatile LongConsumer told = revision -> {};
-  private ScheduledFuture<?> ticking;
 
   /**
    * @param directory for the files of the copy alone; what an earlier copy left there is deleted
@@ -134,20 +131,18 @@ public final class LocalCopy implements MetricSource, AutoCloseable {
    * @param saved keeps the pairs for a restart during an outage; the copy closes it
    * @param upstream calls on it carry the agent's credentials and go to a member that works
    * @param history tracks the upstream channel
-   * @param timer used for short tasks only
-   * @param nanoClock monotonic
    * @param random spreads attempts
    */
-  public LocalCopy(Settings settings, Optional<SavedState> saved, Channel upstream, HistoryTracker history, ScheduledExecutorService timer, LongSupplier nanoClock, RandomGenerator random) {
+  public LocalCopy(Settings settings, Optional<SavedState> saved, Channel upstream, HistoryTracker history, Duties duties, RandomGenerator random) {
     this.history = history;
     this.saved = saved;
     this.settings = settings;
     this.spans = Span.of(settings.prefixes());
-    this.timer = timer;
-    this.nanoClock = nanoClock;
+    this.duties = duties;
+    this.nanoClock = duties.clock()::nanoTime;
     this.upstream = upstream;
     this.hub = new WatchHub(store, this::toldHeader, LIMITS, nanoClock, random);
-    this.loop = new CopyLoop(timer);
+    this.loop = new CopyLoop(duties.timer());
     this.follower = new Follower(settings, saved.map(file -> new SavedCopy(file, settings, store)), upstream, history, loop, nanoClock, random, store, new Telling(), counters);
   }
 
@@ -159,7 +154,7 @@ public final class LocalCopy implements MetricSource, AutoCloseable {
     hub.start();
     history.onChange(this::historyChanged);
     loop.execute(follower::start);
-    ticking = timer.scheduleWithFixedDelay(() -> loop.execute(follower::tick), TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
+    duties.every("local-copy", loop, TICK_MILLIS, TICK_MILLIS, follower::tick);
   }
 
   /** Runs before any caller sees a response of the new history, so the copy is passed over from then on. */
@@ -233,7 +228,7 @@ public final class LocalCopy implements MetricSource, AutoCloseable {
    */
   public BindableService watches(LongSupplier shown, LongConsumer told) {
     this.told = told;
-    watches = new RoutedWatchService(hub, new CopyRouting(this, shown, told), upstream, timer);
+    watches = new RoutedWatchService(hub, new CopyRouting(this, shown, told), upstream, duties.timer());
     return watches;
   }
 
@@ -260,9 +255,7 @@ public final class LocalCopy implements MetricSource, AutoCloseable {
   @Override
   public void close() {
     hub.close();
-    if (ticking != null) {
-      ticking.cancel(false);
-    }
+    duties.cancel("local-copy");
     loop.execute(follower::stop);
     loop.close();
   }

@@ -16,6 +16,7 @@ import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.server.agent.registration.RegistrationSettings;
 import io.kvorum.server.agent.saved.SavedState;
+import io.kvorum.server.duty.Duties;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
@@ -65,6 +66,7 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
   private final String prefix;
   private final ByteString begin;
   private final ByteString end;
+  private final Duties duties;
   private final ScheduledExecutorService timer;
   private final RandomGenerator random;
   private final long salt;
@@ -91,15 +93,13 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
 
   /** Creates the table from the saved state, which it closes later. Nothing blocks on the timer. */
   public WatchedServices(
-      Settings settings,
-      Optional<SavedState> saved,
-      ScheduledExecutorService timer,
-      RandomGenerator random) {
+      Settings settings, Optional<SavedState> saved, Duties duties, RandomGenerator random) {
     this.settings = settings;
     this.prefix = RegistrationSettings.withSlash(settings.prefix());
     this.begin = prefix.isEmpty() ? ZERO : ByteString.copyFromUtf8(prefix);
     this.end = prefix.isEmpty() ? ZERO : Followed.behind(begin);
-    this.timer = timer;
+    this.duties = duties;
+    this.timer = duties.timer();
     this.random = random;
     this.salt = random.nextLong();
     this.services = new ServiceMap(prefix, salt);
@@ -145,7 +145,10 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
         () -> {
           changes = Optional.of(new Changes(channel));
           changes.get().followed.start(services.serial());
-          changes.get().saveLater();
+          changes
+              .get()
+              .saving
+              .ifPresent(it -> duties.every("dns-save", queue, 1_000, 1_000, it::save));
         });
   }
 
@@ -165,7 +168,6 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
     private final Channel channel;
     private final Followed followed;
     private final Optional<SavedServices> saving;
-    private Optional<ScheduledHandle> nextSave = Optional.empty();
 
     /** Receives a listing, while the previous table is still served. */
     private Optional<ServiceMap> listing = Optional.empty();
@@ -185,15 +187,6 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
       this.saving = saved.map(state -> new SavedServices(state, services, instances));
       Followed.Listener first = saving.isPresent() ? saving.get() : instances;
       this.followed = new Followed(route, begin, end, queue, timer, new Backoff(random), first);
-    }
-
-    void saveLater() {
-      nextSave = saving.map(present -> queue.schedule(this::save, 1, TimeUnit.SECONDS, timer));
-    }
-
-    private void save() {
-      saveLater();
-      saving.orElseThrow().save();
     }
 
     @Override
@@ -415,7 +408,7 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
 
     void close() {
       followed.close();
-      nextSave.ifPresent(ScheduledHandle::cancel);
+      duties.cancel("dns-save");
       endGrace();
       turn++;
     }

@@ -1,12 +1,11 @@
 package io.kvorum.server.agent.probe;
 
+import io.kvorum.server.duty.Duties;
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.logging.Log;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 
 /** Runs the application's probes, one at a time, and reports when its readiness changes. */
 public final class ReadinessMonitor implements AutoCloseable {
@@ -15,9 +14,10 @@ public final class ReadinessMonitor implements AutoCloseable {
   /** Between two successes, each reason for a failure is logged once, up to this many reasons. */
   private static final int LOGGED_REASONS_MAX = 8;
 
-  private static final long PORT_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long PORT_CHECK_MILLIS = 1_000;
+  private static final String DUTY = "readiness-probe";
 
-  /** Is called on the monitor's thread, and must not block. */
+  /** Is called by one thread at a time, and must not block. */
   public interface Listener {
     /** The application has become ready. */
     void ready();
@@ -31,9 +31,9 @@ public final class ReadinessMonitor implements AutoCloseable {
 
   private final ReadinessState state;
   private final Prober prober;
-  private final LongSupplier nanoTime;
+  private final Duties duties;
   private final Listener listener;
-  private final Thread thread = Thread.ofVirtual().name("readiness").unstarted(this::run);
+  private volatile boolean closed;
   private final Set<String> loggedReasons = new HashSet<>();
 
   /**
@@ -46,11 +46,11 @@ public final class ReadinessMonitor implements AutoCloseable {
       ReadinessSettings settings,
       String registeredHost,
       EventLoops loops,
-      LongSupplier nanoTime,
+      Duties duties,
       Listener listener) {
     this.state = new ReadinessState(settings);
-    this.prober = new Prober(registeredHost, loops, nanoTime);
-    this.nanoTime = nanoTime;
+    this.prober = new Prober(registeredHost, loops, duties.clock()::nanoTime);
+    this.duties = duties;
     this.listener = listener;
   }
 
@@ -59,40 +59,42 @@ public final class ReadinessMonitor implements AutoCloseable {
     if (state.isReady()) {
       listener.ready();
     } else {
-      thread.start();
+      long origin = duties.clock().nanoTime();
+      duties.repeat(
+          DUTY,
+          Thread::startVirtualThread,
+          0,
+          PORT_CHECK_MILLIS,
+          () -> step(duties.clock().nanoTime() - origin));
     }
   }
 
-  private void run() {
-    long origin = nanoTime.getAsLong();
-    try {
-      while (state.next().isPresent()) {
-        watchPortUntil(origin + state.dueNanos());
-        TimeUnit.NANOSECONDS.sleep(state.dueNanos() - (nanoTime.getAsLong() - origin));
-        probe(state.next().orElseThrow(), nanoTime.getAsLong() - origin);
-      }
-    } catch (InterruptedException closed) {
-      Thread.currentThread().interrupt();
+  /** Returns the pause before the next step, in milliseconds. */
+  private long step(long nanos) throws InterruptedException {
+    if (closed || state.next().isEmpty()) {
+      close();
+      return 0;
     }
+    long dueMillis = Math.ceilDiv(state.dueNanos() - nanos, 1_000_000);
+    if (dueMillis <= 0) {
+      probe(state.next().orElseThrow(), nanos);
+    } else if (state.isReady() && dueMillis > PORT_CHECK_MILLIS) {
+      checkPort();
+      return state.isReady() ? PORT_CHECK_MILLIS : 0;
+    }
+    return Math.max(0, dueMillis);
   }
 
   /**
    * The kubelet sees a container exit, and does not wait for its probes to fail. The agent sees the
    * probed port close instead, if that port is in its own network namespace.
    */
-  private void watchPortUntil(long deadlineNanos) throws InterruptedException {
-    if (!state.isReady()) {
-      return;
-    }
+  private void checkPort() {
     int port = state.next().orElseThrow().target().port();
     try {
-      while (state.isReady() && deadlineNanos - nanoTime.getAsLong() > PORT_CHECK_NANOS) {
-        state.recordPort(ListeningPorts.isOpen(port));
-        if (state.isReady()) {
-          TimeUnit.NANOSECONDS.sleep(PORT_CHECK_NANOS);
-        } else {
-          listener.notReady("port " + port + " has closed, so the application has exited");
-        }
+      state.recordPort(ListeningPorts.isOpen(port));
+      if (!state.isReady()) {
+        listener.notReady("port " + port + " has closed, so the application has exited");
       }
     } catch (IOException unreadable) {
       LOG.debug("cannot list the open ports", "error", unreadable.toString());
@@ -103,6 +105,9 @@ public final class ReadinessMonitor implements AutoCloseable {
     String kind = state.hasStarted() ? "readiness" : "startup";
     boolean wasReady = state.isReady();
     ProbeResult result = prober.run(probe);
+    if (closed) {
+      return;
+    }
     state.record(result, beganNanos);
     switch (result) {
       case ProbeResult.Success() -> {
@@ -133,6 +138,7 @@ public final class ReadinessMonitor implements AutoCloseable {
   /** Stops probing, without waiting for a probe that is running. */
   @Override
   public void close() {
-    thread.interrupt();
+    closed = true;
+    duties.cancel(DUTY);
   }
 }

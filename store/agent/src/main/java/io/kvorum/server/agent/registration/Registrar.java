@@ -10,15 +10,14 @@ import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.server.agent.probe.ReadinessMonitor;
+import io.kvorum.server.duty.Duties;
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.LabelledCounter;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /**
@@ -45,15 +44,13 @@ public final class Registrar implements MetricSource, AutoCloseable {
    *
    * @param channel turns to another member when one fails
    * @param loops the network threads of the probes
-   * @param timer runs only short tasks
    * @param random the source of lease ids and of jitter
    */
   public Registrar(
       Channel channel,
       RegistrationSettings settings,
       EventLoops loops,
-      ScheduledExecutorService timer,
-      LongSupplier nanoTime,
+      Duties duties,
       RandomGenerator random) {
     this.settings = settings;
     this.channel = channel;
@@ -63,13 +60,13 @@ public final class Registrar implements MetricSource, AutoCloseable {
             settings.key(),
             settings.value(),
             settings.ttlSeconds(),
-            timer,
-            nanoTime,
+            duties.timer(),
+            duties.clock()::nanoTime,
             random,
             this::report);
     this.monitor =
         new ReadinessMonitor(
-            settings.readiness(), settings.host(), loops, nanoTime, new ProbeResults());
+            settings.readiness(), settings.host(), loops, duties, new ProbeResults());
   }
 
   /** Starts to probe the application. Call it once. */

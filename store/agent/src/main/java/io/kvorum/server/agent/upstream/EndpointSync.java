@@ -6,33 +6,31 @@ import io.kvorum.client.Calls;
 import io.kvorum.protocol.etcdserverpb.ClusterGrpc;
 import io.kvorum.protocol.etcdserverpb.MemberListRequest;
 import io.kvorum.protocol.etcdserverpb.MemberListResponse;
+import io.kvorum.server.duty.Duties;
 import java.util.List;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ExecutionException;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
-/** Learns the voters' client URLs from the member list, until the timer is shut down. */
+/** Learns the voters' client URLs from the member list. */
 record EndpointSync(
     UpstreamSettings settings,
     Channel cluster,
-    ScheduledExecutorService timer,
     Members members,
-    BiFunction<Address, Long, Member> factory)
-    implements Runnable {
+    BiFunction<Address, Long, Member> factory) {
   private static final int LEARNED_MAX = 16;
   private static final long RETRY_MILLIS = 5_000;
 
-  @Override
-  public void run() {
-    long millis = settings.syncInterval().toMillis();
+  void start(Duties duties) {
+    long retryMillis = Math.min(settings.syncInterval().toMillis(), RETRY_MILLIS);
+    duties.repeat("endpoint-sync", Thread::startVirtualThread, 0, retryMillis, this::sync);
+  }
+
+  private long sync() throws ExecutionException, InterruptedException {
     MemberListRequest request = MemberListRequest.newBuilder().setLinearizable(true).build();
     long timeout = settings.loginTimeout().toNanos();
-    var _ =
-        Calls.unary(cluster, ClusterGrpc.getMemberListMethod(), request, timeout)
-            .thenAcceptAsync(this::learn, timer)
-            .handle((done, failure) -> failure == null ? millis : Math.min(millis, RETRY_MILLIS))
-            .thenAccept(delay -> timer.schedule(this, delay, TimeUnit.MILLISECONDS));
+    learn(Calls.unary(cluster, ClusterGrpc.getMemberListMethod(), request, timeout).get());
+    return settings.syncInterval().toMillis();
   }
 
   private void learn(MemberListResponse list) {

@@ -12,6 +12,7 @@ import io.kvorum.client.Address;
 import io.kvorum.client.Credentials;
 import io.kvorum.client.HistoryTracker;
 import io.kvorum.client.Login;
+import io.kvorum.server.duty.Duties;
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.MetricSource;
@@ -22,7 +23,6 @@ import io.kvorum.server.tls.TlsFiles;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
@@ -60,21 +60,21 @@ public final class Upstream implements AutoCloseable, MetricSource {
   /**
    * Prepares everything; nothing is dialled before the first call.
    *
-   * @param timer for waits; its tasks are short
    * @param random chooses the first member, so that agents spread
    * @throws TlsException when the certificates cannot be used
    */
-  public static Upstream open(UpstreamSettings settings, EventLoops loops, ScheduledExecutorService timer, LongSupplier nanoTime, RandomGenerator random)
+  public static Upstream open(UpstreamSettings settings, EventLoops loops, Duties duties, RandomGenerator random)
       throws TlsException {
     boolean secure = settings.members().stream().anyMatch(Address::secure);
     SslContext tls = secure ? new OutgoingTls(settings.tls(), TlsFiles.open(settings.tls())).prepared() : null;
+    LongSupplier nanoTime = duties.clock()::nanoTime;
     long now = nanoTime.getAsLong();
     List<Member> all = settings.members().stream().map(address -> Member.of(address, settings, loops, tls, now, 0)).toList();
-    Members members = new Members(all, random.nextInt(all.size()), settings.dialTimeout().toNanos(), timer, nanoTime);
+    Members members = new Members(all, random.nextInt(all.size()), settings.dialTimeout().toNanos(), duties.timer(), nanoTime);
     Logins logins = new Logins(settings.credentials());
     Upstream upstream = new Upstream(members, new Login(told(settings.credentials()), settings.loginTimeout().toNanos(), nanoTime, logins), logins);
     if (settings.syncInterval().isPositive()) {
-      timer.execute(new EndpointSync(settings, upstream.channel, timer, members, (address, id) -> Member.of(address, settings, loops, tls, now, id)));
+      new EndpointSync(settings, upstream.channel, members, (address, id) -> Member.of(address, settings, loops, tls, now, id)).start(duties);
     }
     return upstream;
   }

@@ -21,6 +21,8 @@ import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import io.kvorum.server.base.Await;
+import io.kvorum.server.duty.Duties;
+import io.kvorum.server.duty.DutyClock;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -58,7 +60,7 @@ public final class CopyRig implements AutoCloseable {
   public CopyRig(Channel cluster, LocalCopy.Settings settings) throws Exception {
     upstream.to = cluster;
     HistoryTracker history = new HistoryTracker();
-    copy = new LocalCopy(settings, Optional.empty(), history.track(upstream), history, timer, System::nanoTime, new Random(1));
+    copy = new LocalCopy(settings, Optional.empty(), history.track(upstream), history, new Duties(DutyClock.SYSTEM, timer), new Random(1));
     String name = InProcessServerBuilder.generateName();
     server = InProcessServerBuilder.forName(name).directExecutor().addService(copy.watches(shown::get, revision -> shown.accumulateAndGet(revision, Math::max))).build().start();
     local = InProcessChannelBuilder.forName(name).build();

@@ -15,6 +15,8 @@ import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.server.base.Await;
+import io.kvorum.server.duty.Duties;
+import io.kvorum.server.duty.DutyClock;
 import io.kvorum.server.runtime.LoneMember;
 import io.kvorum.server.runtime.PermissionWorld;
 import java.nio.file.Path;
@@ -70,7 +72,7 @@ class WatchedServicesTest {
   }
 
   private void watch(Channel channel) {
-    services = new WatchedServices(new WatchedServices.Settings("services", Duration.ofHours(1), Duration.ZERO), Optional.empty(), timer, new Random(3));
+    services = new WatchedServices(new WatchedServices.Settings("services", Duration.ofHours(1), Duration.ZERO), Optional.empty(), new Duties(DutyClock.SYSTEM, timer), new Random(3));
     services.start(channel);
   }
 
@@ -143,7 +145,7 @@ class WatchedServicesTest {
   void a_user_who_may_no_longer_read_the_services_learns_nothing_of_them() throws Exception {
     Map<String, String> tokens = new PermissionWorld(member.channel, "x").build();
     PermissionWorld.put(member.channel, tokens.get("root"), "b/web/a", new ServiceEntry("10.9.0.1:80", Map.of()).toJson());
-    services = new WatchedServices(new WatchedServices.Settings("b", Duration.ofHours(1), Duration.ZERO), Optional.empty(), timer, new Random(3));
+    services = new WatchedServices(new WatchedServices.Settings("b", Duration.ofHours(1), Duration.ZERO), Optional.empty(), new Duties(DutyClock.SYSTEM, timer), new Random(3));
     services.start(ClientInterceptors.intercept(member.channel, PermissionWorld.token(tokens.get("keeper"))));
     Await.until("what it may read", 30, () -> hosts("web").equals(List.of("10.9.0.1")));
     AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(member.channel).withInterceptors(PermissionWorld.token(tokens.get("root")));

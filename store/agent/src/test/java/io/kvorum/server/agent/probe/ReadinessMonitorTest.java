@@ -4,6 +4,9 @@ import static io.kvorum.server.agent.probe.ScriptedServer.response;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.server.base.Await;
+import io.kvorum.server.duty.Duties;
+import io.kvorum.server.duty.DutyClock;
+import io.kvorum.server.duty.FastClock;
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.logging.LogCapture;
 import java.net.InetAddress;
@@ -12,8 +15,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -43,12 +44,7 @@ class ReadinessMonitorTest {
   @EnabledOnOs(OS.LINUX)
   @Tag("integration")
   void anApplicationThatExitsIsNotReadyLongBeforeItsNextProbe() throws Exception {
-    AtomicInteger clockReads = new AtomicInteger();
-    LongSupplier clock =
-        () -> {
-          clockReads.addAndGet(heard.size());
-          return System.nanoTime();
-        };
+    FastClock clock = new FastClock();
     ServerSocket application = new ServerSocket(0, 10, InetAddress.getLoopbackAddress());
     int port = application.getLocalPort();
     ProbeSettings probe =
@@ -61,12 +57,16 @@ class ReadinessMonitorTest {
     ReadinessSettings settings = new ReadinessSettings(Optional.empty(), Optional.of(probe), 1, 3);
     try (EventLoops loops = EventLoops.single("monitor-test");
         ReadinessMonitor monitor =
-            new ReadinessMonitor(settings, "127.0.0.1", loops, clock, listener)) {
+            new ReadinessMonitor(
+                settings, "127.0.0.1", loops, new Duties(clock, loops.group()), listener)) {
       try (application) {
         monitor.start();
-        Await.until("the monitor has seen the open port", () -> clockReads.get() >= 2);
+        // The first step probes, and the second one sees the open port.
+        clock.advance(Duration.ofSeconds(1));
+        clock.advance(Duration.ofSeconds(1));
       }
-      Await.until("the exit is noticed", () -> heard.size() == 2);
+      clock.advance(Duration.ofSeconds(1));
+      clock.advance(Duration.ofSeconds(1));
     }
     assertThat(heard)
         .containsExactly("ready", "port " + port + " has closed, so the application has exited");
@@ -89,7 +89,12 @@ class ReadinessMonitorTest {
       ReadinessSettings settings =
           new ReadinessSettings(Optional.empty(), Optional.of(probe), 1, 2);
       try (ReadinessMonitor monitor =
-          new ReadinessMonitor(settings, "127.0.0.1", loops, System::nanoTime, listener)) {
+          new ReadinessMonitor(
+              settings,
+              "127.0.0.1",
+              loops,
+              new Duties(DutyClock.SYSTEM, loops.group()),
+              listener)) {
         monitor.start();
         Await.until("the end of the script", () -> heard.size() >= 9);
       }

@@ -9,6 +9,8 @@ import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.server.agent.probe.ReadinessSettings;
 import io.kvorum.server.base.Await;
+import io.kvorum.server.duty.Duties;
+import io.kvorum.server.duty.DutyClock;
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.runtime.LoneMember;
 import java.io.IOException;
@@ -51,7 +53,7 @@ class DeregisterTest {
     member = new LoneMember(temp.resolve("m0"));
     RegistrationSettings settings =
         new RegistrationSettings("services", "web", "pod-0", new ServiceEntry("10.0.0.1:80", Map.of()), 60, ReadinessSettings.ALWAYS);
-    Registrar registrar = new Registrar(member.channel, settings, loops, timer, System::nanoTime, new Random(1));
+    Registrar registrar = new Registrar(member.channel, settings, loops, new Duties(DutyClock.SYSTEM, timer), new Random(1));
     registrar.start();
     Await.until("it is registered", registrar::isRegistered);
     assertThat(entries()).isOne();

@@ -18,6 +18,8 @@ import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.server.agent.probe.ReadinessSettings;
 import io.kvorum.server.base.Await;
+import io.kvorum.server.duty.Duties;
+import io.kvorum.server.duty.DutyClock;
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.front.HttpRequest;
 import io.kvorum.server.front.HttpResponse;
@@ -225,8 +227,7 @@ class PodLifecycleTest {
             new FaultyChannel(),
             settings,
             loops,
-            timer,
-            System::nanoTime,
+            new Duties(DutyClock.SYSTEM, timer),
             new Random(registrars.size()));
     registrars.add(registrar);
     pod =

@@ -22,6 +22,8 @@ import io.kvorum.server.agent.probe.ProbeTarget;
 import io.kvorum.server.agent.probe.ReadinessSettings;
 import io.kvorum.server.base.Await;
 import io.kvorum.server.base.FreePorts;
+import io.kvorum.server.duty.Duties;
+import io.kvorum.server.duty.DutyClock;
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.metrics.MetricsText;
 import io.kvorum.server.runtime.LoneMember;
@@ -101,7 +103,7 @@ class RegistrationTest {
         new RegistrationSettings(
             "services/", "web", "pod-0", new ServiceEntry("127.0.0.1:8080", Map.of("zone", "a", "weight", "5")), TTL_SECONDS,
             new ReadinessSettings(Optional.empty(), Optional.of(probe), 1, 1));
-    return new Registrar(channel, settings, loops, on, System::nanoTime, new Random(7));
+    return new Registrar(channel, settings, loops, new Duties(DutyClock.SYSTEM, on), new Random(7));
   }
 
   private Optional<KeyValue> entry() {

@@ -20,6 +20,8 @@ import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.server.base.FreePorts;
 import io.kvorum.server.config.TlsSettings;
+import io.kvorum.server.duty.Duties;
+import io.kvorum.server.duty.DutyClock;
 import io.kvorum.server.front.EventLoops;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -122,7 +124,7 @@ class UpstreamTest {
         new UpstreamSettings(
             List.of(members), none, new Credentials.Nobody(), dialTimeout, Duration.ofSeconds(1), Duration.ofSeconds(10), Duration.ofSeconds(6), 1 << 20, ConnectionLimits.NONE, Duration.ZERO);
     RandomGenerator first = () -> 0;
-    Upstream upstream = Upstream.open(settings, loops, timer, System::nanoTime, first);
+    Upstream upstream = Upstream.open(settings, loops, new Duties(DutyClock.SYSTEM, timer), first);
     open.add(upstream);
     return upstream;
   }

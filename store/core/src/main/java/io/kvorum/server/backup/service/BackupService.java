@@ -37,6 +37,7 @@ import io.kvorum.server.base.Kernel;
 import io.kvorum.server.base.Version;
 import io.kvorum.server.cluster.History;
 import io.kvorum.server.cluster.Members;
+import io.kvorum.server.duty.Duties;
 import io.kvorum.server.logging.Log;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -44,7 +45,6 @@ import java.security.MessageDigest;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
@@ -69,7 +69,7 @@ public final class BackupService extends BackupGrpc.BackupImplBase implements Au
    * @param senders a thread for each stream
    * @param hashes what reads everything
    */
-  public record Workers(Executor senders, Executor hashes, ScheduledExecutorService timer) {}
+  public record Workers(Executor senders, Executor hashes, Duties duties) {}
 
   /** Tells the other members how far a chain is; they are told once, and those that do not hear it may have a gap later. */
   @FunctionalInterface
@@ -90,7 +90,7 @@ public final class BackupService extends BackupGrpc.BackupImplBase implements Au
     this.members = members;
     this.workers = workers;
     this.handles = new Handles(member, random, System::nanoTime);
-    workers.timer.scheduleWithFixedDelay(this::sweep, SWEEP_SECONDS, SWEEP_SECONDS, TimeUnit.SECONDS);
+    workers.duties.every("backup-expiry", TimeUnit.SECONDS.toMillis(SWEEP_SECONDS), this::sweep);
   }
 
   private void sweep() {
@@ -129,7 +129,7 @@ public final class BackupService extends BackupGrpc.BackupImplBase implements Au
             .setTerm(frozen.term())
             .setRevision(frozen.view().revision())
             .setCompactRevision(frozen.view().compactRevision())
-            .setTimeMillis(System.currentTimeMillis())
+            .setTimeMillis(workers.duties.clock().millis())
             .setGenesis(ByteString.copyFrom(member.genesis()));
     if (begun.checkpoint() != null) {
       answer.setCheckpointIndex(begun.checkpoint().index()).setCheckpointTerm(begun.checkpoint().term()).setCheckpointRevision(begun.checkpoint().revision());

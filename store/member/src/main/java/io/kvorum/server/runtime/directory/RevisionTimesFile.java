@@ -19,7 +19,8 @@ import java.util.zip.CRC32C;
 /**
  * Keeps the {@link RevisionTimes} in a file, without fsync. A record has a span's last revision,
  * its second, and a checksum that also covers the span's start and the history id. Reading ends at
- * the first record that does not match, so a torn or foreign file only makes times unknown.
+ * the first record that does not match, so a torn or foreign file only makes times unknown. A
+ * thinned span has an inverted checksum, so that release 0.6.0 does not take its time for exact.
  */
 public final class RevisionTimesFile {
   private static final Log LOG = Log.of(RevisionTimesFile.class);
@@ -53,17 +54,21 @@ public final class RevisionTimesFile {
       for (long after = 0; in.readNBytes(record.array(), 0, RECORD_BYTES) == RECORD_BYTES; ) {
         long last = record.rewind().getLong();
         long second = record.getLong();
-        if (!Arrays.equals(record.array(), encode(after, last, second))) {
+        boolean thinned = !Arrays.equals(record.array(), encode(after, last, second, false));
+        if (thinned && !Arrays.equals(record.array(), encode(after, last, second, true))) {
           return;
         }
         times.extend(last, second);
+        if (thinned) {
+          times.markThinned();
+        }
         after = last;
       }
     }
   }
 
   /** Writes what has changed, once the history has an id. The next call repeats a failed write. */
-  public synchronized void save(long historyNow, WriteGuard guard) {
+  public synchronized void save(long historyNow, WriteGuard guard) throws IOException {
     if (failing || historyNow != history) {
       times.markUnsaved();
     }
@@ -72,23 +77,18 @@ public final class RevisionTimesFile {
     if (spans.isEmpty() || history == 0) {
       return;
     }
-    try {
-      guard.check();
-      write(spans);
-      failing = false;
-    } catch (IOException e) {
-      if (!failing) {
-        LOG.warn("cannot save the times of revisions", "path", file, "error", e.toString());
-      }
-      failing = true;
-    }
+    failing = true;
+    guard.check();
+    write(spans);
+    failing = false;
   }
 
   private void write(List<Span> spans) throws IOException {
     try (var channel = PrivateFiles.open(file)) {
       while (!spans.isEmpty()) {
         ByteBuffer bytes = ByteBuffer.allocate(spans.size() * RECORD_BYTES);
-        spans.forEach(span -> bytes.put(encode(span.after(), span.last(), span.second())));
+        spans.forEach(
+            span -> bytes.put(encode(span.after(), span.last(), span.second(), span.thinned())));
         channel.position((long) spans.getFirst().position() * RECORD_BYTES);
         Channels.newOutputStream(channel).write(bytes.array());
         spans = spans.size() < RECORDS_PER_WRITE ? List.of() : times.takeUnsaved(spans.size());
@@ -97,11 +97,11 @@ public final class RevisionTimesFile {
     }
   }
 
-  private byte[] encode(long after, long last, long second) {
+  private byte[] encode(long after, long last, long second, boolean thinned) {
     ByteBuffer record = ByteBuffer.allocate(RECORD_BYTES).putLong(last).putLong(second);
     CRC32C checksum = new CRC32C();
     checksum.update(ByteBuffer.allocate(2 * Long.BYTES).putLong(history).putLong(after).array());
     checksum.update(record.array());
-    return record.putInt((int) checksum.getValue()).array();
+    return record.putInt((int) checksum.getValue() ^ (thinned ? -1 : 0)).array();
   }
 }

@@ -7,10 +7,9 @@ import io.kvorum.server.logging.Log;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 
 /**
  * Deletes the files that were {@linkplain SetAside set aside} beside the store and the WAL, before
@@ -21,27 +20,31 @@ public final class SetAsideTrimmer {
   private static final Log LOG = Log.of(SetAsideTrimmer.class);
 
   private final DataDirectory directory;
-  private final AtomicBoolean failing = new AtomicBoolean();
   private volatile long tombstoneBytes;
 
   public SetAsideTrimmer(DataDirectory directory) {
     this.directory = directory;
   }
 
-  /** Runs until the thread, which may wait for the disk, is shut down. */
-  public void start(MvccStore store, ScheduledExecutorService thread) {
-    Runnable trim =
-        () -> {
-          tombstoneBytes = store.diskSpace().tombstoneBytes();
-          makeRoom(0);
-        };
-    var _ = thread.scheduleWithFixedDelay(trim, 0, 1, TimeUnit.SECONDS);
+  /** Leaves the store its room for deletions. It may wait for the disk. */
+  public void trim(MvccStore store) throws IOException {
+    tombstoneBytes = store.diskSpace().tombstoneBytes();
+    List<IOException> failures = new ArrayList<>();
+    makeRoom(0, failures::add);
+    if (!failures.isEmpty()) {
+      throw failures.getFirst();
+    }
   }
 
   /** Leaves room for so many more bytes in the store, and returns whether it has deleted a file. */
   boolean makeRoom(long storeBytes) {
+    return makeRoom(
+        storeBytes,
+        e -> LOG.warn("cannot check the files that were set aside", "error", e.toString()));
+  }
+
+  private boolean makeRoom(long storeBytes, Consumer<IOException> failed) {
     boolean deleted = false;
-    IOException failure = null;
     VolumeBudget ofStore = VolumeBudget.of(directory.store());
     for (Path parent : List.of(directory.log(), directory.store())) {
       // Two volumes of exactly the same size are treated as one.
@@ -56,12 +59,8 @@ public final class SetAsideTrimmer {
                         wanted,
                         parent.equals(directory.log()) ? directory.logGuard() : directory.guard());
       } catch (IOException e) {
-        failure = e;
+        failed.accept(e);
       }
-    }
-    if (!failing.getAndSet(failure != null) && failure != null) {
-      LOG.warn(
-          "cannot check the files that were set aside; trying again", "error", failure.toString());
     }
     return deleted;
   }

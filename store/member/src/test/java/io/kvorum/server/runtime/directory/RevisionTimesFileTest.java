@@ -1,6 +1,7 @@
 package io.kvorum.server.runtime.directory;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.kvorum.files.WriteGuard;
 import io.kvorum.server.apply.RevisionTimes;
@@ -8,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -22,7 +24,7 @@ class RevisionTimesFileTest {
   private RevisionTimesFile file;
 
   @BeforeEach
-  void saveFourRevisions(@TempDir Path temp) {
+  void saveFourRevisions(@TempDir Path temp) throws IOException {
     path = temp.resolve("times");
     file = new RevisionTimesFile(path, times, 0, 1);
     for (long revision = 2; revision <= 4; revision++) {
@@ -38,7 +40,7 @@ class RevisionTimesFileTest {
   }
 
   @Test
-  void loadsOnlyWhatBothTheFileAndTheCheckpointHave() {
+  void loadsOnlyWhatBothTheFileAndTheCheckpointHave() throws IOException {
     assertThat(load(HISTORY, 5)).containsExactly(0L, 10L, 10L, 20L, 0L);
     assertThat(load(HISTORY, 2)).containsExactly(0L, 10L, 0L, 0L);
     times.moveTo(3);
@@ -47,7 +49,7 @@ class RevisionTimesFileTest {
   }
 
   @Test
-  void ignoresAnotherHistoryButFollowsANewIdOfItsOwn() {
+  void ignoresAnotherHistoryButFollowsANewIdOfItsOwn() throws IOException {
     assertThat(load(8, 4)).containsOnly(0L);
     file.save(8, WriteGuard.NONE);
     assertThat(load(8, 4)).containsExactly(0L, 10L, 10L, 20L);
@@ -69,13 +71,35 @@ class RevisionTimesFileTest {
   @Test
   void aFailedSaveIsRepeatedAndTheFileIsBounded() throws IOException {
     LongStream.rangeClosed(21, 200_000).forEach(revision -> times.extend(revision, revision));
-    file.save(
-        HISTORY,
+    WriteGuard full =
         () -> {
           throw new IOException("no space left");
-        });
+        };
+    assertThatIOException().isThrownBy(() -> file.save(HISTORY, full));
     file.save(HISTORY, WriteGuard.NONE);
     assertThat(load(HISTORY, 200_000).getLast()).isEqualTo(200_000);
     assertThat(Files.size(path)).isLessThanOrEqualTo(5 << 19);
+  }
+
+  @Test
+  void thinnedTimesAreStillThinnedAfterAStart() throws IOException {
+    LongStream.rangeClosed(21, 200_000).forEach(revision -> times.extend(revision, revision));
+    file.save(HISTORY, WriteGuard.NONE);
+    RevisionTimes loaded = new RevisionTimes();
+    var _ = new RevisionTimesFile(path, loaded, HISTORY, 200_000);
+    assertThat(loaded.roundDown(1_000)).isBetween(800L, 999L);
+    times.markUnsaved();
+    assertThat(loaded.takeUnsaved(200_000)).isEqualTo(times.takeUnsaved(200_000));
+  }
+
+  @Test
+  void exactTimesKeepTheFormatOfRelease060() {
+    assertThat(path)
+        .hasBinaryContent(
+            HexFormat.of()
+                .parseHex(
+                    "00000000000000010000000000000000062f82ae"
+                        + "0000000000000003000000000000000adfc45b40"
+                        + "000000000000000400000000000000148dcc020b"));
   }
 }

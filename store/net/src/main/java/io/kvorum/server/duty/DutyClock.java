@@ -1,0 +1,21 @@
+package io.kvorum.server.duty;
+
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+
+/** The wall clock and the monotonic clock of periodic work. Tests replace it to skip time. */
+public interface DutyClock extends InstantSource {
+  DutyClock SYSTEM = Instant::now;
+
+  default long nanoTime() {
+    return System.nanoTime();
+  }
+
+  /** Runs the task on the timer when {@link #nanoTime} has advanced by the delay. */
+  default Future<?> schedule(ScheduledExecutorService timer, Runnable task, long delayMillis) {
+    return timer.schedule(task, delayMillis, TimeUnit.MILLISECONDS);
+  }
+}
