@@ -1,7 +1,5 @@
 package io.kvorum.operator.console;
 
-import static io.kvorum.operator.console.KubernetesValues.get;
-
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.dataformat.yaml.YAMLGenerator;
@@ -34,6 +32,7 @@ import io.kubernetes.client.proto.V1Resource;
 import io.kubernetes.client.proto.V1Scheduling;
 import io.kubernetes.client.proto.V1Storage;
 import io.kubernetes.client.proto.V2Autoscaling;
+import io.kvorum.client.KubernetesValues;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
@@ -129,6 +128,11 @@ final class KubernetesYaml {
         };
     Descriptor kind = group == null ? null : group.findMessageTypeByName(envelope.kind());
     return kind == null ? Meta.PartialObjectMetadata.getDescriptor() : kind;
+  }
+
+  /** The library's generated parsers come from a protoc with a known denial of service. */
+  private static Object get(Message message, String field) {
+    return message.getField(message.getDescriptorForType().findFieldByName(field));
   }
 
   private static Map<String, Object> fields(Message message) {

@@ -3,6 +3,7 @@ package io.kvorum.operator.console;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.EntryLimits;
+import io.kvorum.client.KubernetesValues;
 import io.kvorum.client.PageSize;
 import io.kvorum.client.ServiceEntry;
 import io.kvorum.client.registration.InstancePage;

@@ -1,6 +1,7 @@
 package io.kvorum.operator.console;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.client.KubernetesValues;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import java.net.HttpURLConnection;

@@ -6,6 +6,7 @@ import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Address;
 import io.kvorum.client.BlockingWatch;
+import io.kvorum.client.KubernetesObject;
 import io.kvorum.client.PointInTime;
 import io.kvorum.client.WatchEnd;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
@@ -158,10 +159,12 @@ public final class HistoryCommand extends ClientCommand {
     }
     found = true;
     String time = PointInTime.format(Instant.ofEpochMilli(millis), clock.getZone());
+    var summary = KubernetesObject.summary(event.getKv().getValue());
     if (printer.isJson()) {
       JsonObject object = Printer.json(event);
       object.addProperty("type", event.getType().name());
       object.addProperty("time", millis == 0 ? null : time);
+      summary.ifPresent(text -> object.addProperty("object", text));
       json.add(object);
       return;
     }
@@ -174,7 +177,9 @@ public final class HistoryCommand extends ClientCommand {
             millis == 0 ? "unknown" : time,
             event.getType().name(),
             printer.prefix(event.getKv().getKey()),
-            event.getType() == Event.EventType.PUT ? printer.quoted(shown) + rest : ""));
+            event.getType() == Event.EventType.PUT
+                ? summary.orElse(printer.quoted(shown) + rest)
+                : ""));
     table.printIfLarge(printer);
   }
 }

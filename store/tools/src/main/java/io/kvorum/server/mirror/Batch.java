@@ -1,6 +1,7 @@
 package io.kvorum.server.mirror;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.client.KubernetesValues;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
@@ -19,9 +20,12 @@ final class Batch {
   /** A server takes 1.5 MiB; a single larger pair goes alone, and is taken where the source's limit was raised too. */
   private static final int BYTES_MAX = 1 << 20;
 
+  private static final ByteString REGISTRY = ByteString.copyFromUtf8("/registry/");
+
   private final List<RequestOp> ops = new ArrayList<>();
   private final Set<ByteString> keys = new HashSet<>();
   private long bytes;
+  private boolean seenObjects;
 
   boolean isEmpty() {
     return ops.isEmpty();
@@ -33,14 +37,15 @@ final class Batch {
 
   /** Whether a change of a key can join. */
   boolean takes(KeyValue pair) {
-    return ops.isEmpty() || ops.size() < OPS_MAX && bytes + pair.getSerializedSize() <= BYTES_MAX && !keys.contains(pair.getKey());
+    return ops.isEmpty() || !KubernetesValues.isObject(pair.getValue()) && ops.size() < OPS_MAX && bytes + pair.getSerializedSize() <= BYTES_MAX && !keys.contains(pair.getKey());
   }
 
   /** Whether all changes of one revision can join; no key comes twice in one. */
   boolean takesAll(List<Event> changes) {
     long more = 0;
     for (Event change : changes) {
-      if (keys.contains(change.getKv().getKey())) {
+      // An API server needs a revision for each event, but a deletion has no value that would show whose key it is.
+      if (seenObjects || change.getKv().getKey().startsWith(REGISTRY) || keys.contains(change.getKv().getKey())) {
         return false;
       }
       more += change.getKv().getSerializedSize();
@@ -59,6 +64,7 @@ final class Batch {
 
   private void add(KeyValue pair, RequestOp op) {
     ops.add(op);
+    seenObjects |= KubernetesValues.isObject(pair.getValue());
     keys.add(pair.getKey());
     bytes += pair.getSerializedSize();
   }

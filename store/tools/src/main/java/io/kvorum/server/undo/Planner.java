@@ -1,6 +1,8 @@
 package io.kvorum.server.undo;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.client.KubernetesObject;
+import io.kvorum.client.KubernetesValues;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveRequest;
 import io.kvorum.protocol.mvccpb.KeyValue;
@@ -62,14 +64,21 @@ record Planner(
       return 0;
     }
     Action put = now.getVersion() == 0 ? Action.CREATE : Action.CHANGE;
-    report.key(old.getVersion() == 0 ? Action.DELETE : put, old.getKey());
+    var object = KubernetesObject.summary((old.getVersion() == 0 ? now : old).getValue());
+    report.key(old.getVersion() == 0 ? Action.DELETE : put, old.getKey(), object);
+    report.hasObjects |= object.isPresent();
+    report.hasDeleting |= new KubernetesObject(old.getValue()).isDeleting();
+    if (object.isPresent() && old.getVersion() == 0) {
+      // This tells the writer that the deletion needs its own revision.
+      change = change.toBuilder().setValue(KubernetesValues.MAGIC).build();
+    }
     change.writeDelimitedTo(plan);
     return change.getSerializedSize();
   }
 
   static boolean isMade(KeyValue change, KeyValue now) {
     return (change.getVersion() == 0) == (now.getVersion() == 0)
-        && change.getValue().equals(now.getValue())
+        && (now.getVersion() == 0 || change.getValue().equals(now.getValue()))
         && change.getLease() == now.getLease();
   }
 

@@ -6,6 +6,7 @@ import io.kvorum.server.cli.Printer;
 import java.io.IOException;
 import java.util.Base64;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Prints what happens to each key, as lines of text or of JSON, and counts the keys. */
@@ -19,6 +20,11 @@ final class Report {
     OVERSIZED
   }
 
+  /** Whether the plan changes objects of Kubernetes, and whether one of them was being deleted. */
+  boolean hasObjects;
+
+  boolean hasDeleting;
+
   private final Printer printer;
   private final JsonObject summary = new JsonObject();
 
@@ -29,11 +35,17 @@ final class Report {
   }
 
   void key(Action action, ByteString key) throws IOException {
+    key(action, key, Optional.empty());
+  }
+
+  void key(Action action, ByteString key, Optional<String> note) throws IOException {
     summary.addProperty(word(action), count(action) + 1);
     JsonObject json = new JsonObject();
     json.addProperty("action", word(action));
     json.addProperty("key", Base64.getEncoder().encodeToString(key.toByteArray()));
-    printer.line(printer.isJson() ? json : word(action) + " " + printer.prefix(key));
+    note.ifPresent(text -> json.addProperty("note", text));
+    String more = note.map(text -> " (" + text + ")").orElse("");
+    printer.line(printer.isJson() ? json : word(action) + " " + printer.prefix(key) + more);
   }
 
   long count(Action action) {

@@ -234,7 +234,11 @@ public final class UndoCommand extends ClientCommand {
     long changes = report.count(Action.CHANGE);
     long deletes = report.count(Action.DELETE);
     long total = creates + changes + deletes;
-    boolean atomic = total <= 1 || (total <= opsMax && bytes <= PlanWriter.TXN_BYTES_MAX);
+    if (report.hasDeleting) {
+      warn("Kubernetes will delete the objects marked 'being deleted' again; go further back");
+    }
+    int room = report.hasObjects ? 1 : opsMax;
+    boolean atomic = total <= 1 || (total <= room && bytes <= PlanWriter.TXN_BYTES_MAX);
     String mode = atomic ? "atomic" : "not atomic";
     String counts = creates + " to create, " + changes + " to change, " + deletes + " to delete";
     report.say(counts + " (" + mode + ")", "mode", mode);

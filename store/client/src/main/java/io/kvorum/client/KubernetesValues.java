@@ -1,20 +1,19 @@
-package io.kvorum.operator.console;
+package io.kvorum.client;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.Message;
-import io.kubernetes.client.proto.Runtime.Unknown;
+import com.google.protobuf.UnknownFieldSet;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Recognizes the values that kube-apiserver stores. Pure. */
-final class KubernetesValues {
+public final class KubernetesValues {
   /** A protobuf value begins with these bytes, and continues with a runtime.Unknown message. */
-  private static final ByteString MAGIC = ByteString.copyFromUtf8("k8s\0");
+  public static final ByteString MAGIC = ByteString.copyFromUtf8("k8s\0");
 
   /** A value that is encrypted at rest names its provider. */
   private static final Pattern ENCRYPTED = Pattern.compile("k8s:enc:([a-z]{1,20}):");
@@ -34,47 +33,57 @@ final class KubernetesValues {
   private KubernetesValues() {}
 
   /** A runtime.Unknown message: the type of an object, and its encoding. */
-  record Envelope(String apiVersion, String kind, ByteString raw) {}
+  public record Envelope(String apiVersion, String kind, ByteString raw) {}
 
-  /**
-   * Returns empty unless the value is in Kubernetes' protobuf format. Only the library's schemas
-   * are used, because its generated parsers come from a protoc with a known denial of service.
-   */
-  static Optional<Envelope> envelope(ByteString value) {
+  /** Returns empty unless the value is in Kubernetes' protobuf format. */
+  public static Optional<Envelope> envelope(ByteString value) {
     if (!value.startsWith(MAGIC)) {
       return Optional.empty();
     }
+    ByteString unknown = value.substring(MAGIC.size());
+    ByteString type = last(unknown, 1);
+    return Optional.of(
+            new Envelope(
+                last(type, 1).toStringUtf8(), last(type, 2).toStringUtf8(), last(unknown, 2)))
+        .filter(envelope -> TYPE.matcher(envelope.apiVersion()).matches())
+        .filter(envelope -> TYPE.matcher(envelope.kind()).matches());
+  }
+
+  private static ByteString last(ByteString message, int number) {
+    return field(message, number).reduce(ByteString.EMPTY, (earlier, later) -> later);
+  }
+
+  /** Returns the values of a field, with integers as decimal text. A damaged message has none. */
+  static Stream<ByteString> field(ByteString message, int number) {
     try {
-      Message unknown =
-          DynamicMessage.parseFrom(Unknown.getDescriptor(), value.substring(MAGIC.size()));
-      Message type = (Message) get(unknown, "typeMeta");
-      return Optional.of(
-              new Envelope(
-                  (String) get(type, "apiVersion"),
-                  (String) get(type, "kind"),
-                  (ByteString) get(unknown, "raw")))
-          .filter(envelope -> TYPE.matcher(envelope.apiVersion()).matches())
-          .filter(envelope -> TYPE.matcher(envelope.kind()).matches());
-    } catch (InvalidProtocolBufferException other) {
-      return Optional.empty();
+      var field = UnknownFieldSet.parseFrom(message).getField(number);
+      var integers = field.getVarintList().stream().map(n -> ByteString.copyFromUtf8("" + n));
+      return Stream.concat(field.getLengthDelimitedList().stream(), integers);
+    } catch (InvalidProtocolBufferException damaged) {
+      return Stream.empty();
     }
   }
 
-  static Object get(Message message, String field) {
-    return message.getField(message.getDescriptorForType().findFieldByName(field));
+  /** Whether an API server stored this. Its clients miss events that share a revision. */
+  public static boolean isObject(ByteString value) {
+    return value.startsWith(MAGIC)
+        || ENCRYPTED.matcher(head(value)).lookingAt()
+        || new KubernetesObject(value).isReadable();
   }
 
   /** Describes a value whose bytes mean nothing to a reader, such as "Pod (v1)". */
-  static Optional<String> describe(ByteString value) {
+  public static Optional<String> describe(ByteString value) {
     Matcher encrypted = ENCRYPTED.matcher(head(value));
     if (encrypted.lookingAt()) {
       return Optional.of("Encrypted by kube-apiserver (" + encrypted.group(1) + ")");
     }
-    return envelope(value).map(found -> found.kind() + " (" + found.apiVersion() + ")");
+    return envelope(value)
+        .map(found -> found.kind() + " (" + found.apiVersion() + ")")
+        .map(type -> type + (new KubernetesObject(value).isDeleting() ? ", being deleted" : ""));
   }
 
   /** Whether the key or the value, in protobuf or JSON, says that this is a Secret. */
-  static boolean isSecret(KeyValue pair) {
+  public static boolean isSecret(KeyValue pair) {
     String value = head(pair.getValue());
     Matcher json = JSON_START.matcher(value);
     return SECRET_KEY.matcher(head(pair.getKey())).find()
