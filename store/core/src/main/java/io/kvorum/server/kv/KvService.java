@@ -38,6 +38,7 @@ import io.kvorum.server.auth.Principal;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.DamageStatus;
 import io.kvorum.server.base.Kernel;
+import io.kvorum.server.logging.Log;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
@@ -52,6 +53,7 @@ import java.util.function.UnaryOperator;
  * run on the readers. None of these threads waits for the disk: a read that misses the page cache starts again on the {@link DiskReaders}.
  */
 public final class KvService {
+  private static final Log LOG = Log.of(KvService.class);
   /** A transaction that only reads names none. */
   private static final LongPredicate NO_LEASES = id -> false;
 
@@ -360,6 +362,7 @@ public final class KvService {
             LogRequest.newBuilder().setCompaction(request),
             Completion.of(
                 (CompactionResponse answer) -> {
+                  LOG.info("compacted the history for a client", "revision", request.getRevision());
                   if (!request.getPhysical()) {
                     reply.done(answer);
                     return;

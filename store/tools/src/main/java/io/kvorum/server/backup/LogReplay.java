@@ -61,6 +61,11 @@ final class LogReplay {
     return more && !reached();
   }
 
+  /** Applies and publishes one entry, unless the target is reached. */
+  boolean apply(Entry entry) throws IOException {
+    return !reached() && apply(entry, 1);
+  }
+
   private boolean apply(Entry entry, int batch) throws IOException {
     if (entry.index() <= machine.appliedIndex()) {
       return true;

@@ -7,7 +7,7 @@ import java.io.IOException;
  * Prints an object with one array of any length in bounded memory. It holds back the first {@value
  * #BLOCK_CHARS} characters, so that a failure leaves no partial JSON unless the list is very long.
  */
-final class JsonList {
+public final class JsonList {
   private static final int BLOCK_CHARS = 4 << 20;
 
   private final Printer printer;
@@ -16,13 +16,13 @@ final class JsonList {
   private boolean empty = true;
 
   /** Starts the array. The line break, which may be empty, precedes each element. */
-  JsonList(Printer printer, String name, String lineBreak) {
+  public JsonList(Printer printer, String name, String lineBreak) {
     this.printer = printer;
     this.lineBreak = lineBreak;
     pending.append("{\"").append(name).append("\":[");
   }
 
-  void add(JsonObject element) throws IOException {
+  public void add(JsonObject element) throws IOException {
     pending.append(empty ? "" : ",").append(lineBreak).append(element);
     empty = false;
     if (pending.length() > BLOCK_CHARS) {
@@ -32,7 +32,7 @@ final class JsonList {
   }
 
   /** Ends the array, and then the object after these fields, each of which begins with a comma. */
-  void end(String... fields) throws IOException {
+  public void end(String... fields) throws IOException {
     printer.line(pending + lineBreak + "]" + String.join("", fields) + "}");
   }
 }

@@ -86,7 +86,7 @@ public final class Printer {
     return hex || plain ? bytes : ByteString.copyFromUtf8(quoted(bytes));
   }
 
-  String quoted(ByteString value) {
+  public String quoted(ByteString value) {
     return hex ? ESCAPES.formatHex(value.toByteArray()) : GoQuoting.quote(value);
   }
 
@@ -113,7 +113,7 @@ public final class Printer {
    * Converts a message as Go's encoding/json does, which differs from protobuf's JSON mapping:
    * 64-bit integers and enums are numbers, and the field names are those of the .proto file.
    */
-  static JsonObject json(Message message) {
+  public static JsonObject json(Message message) {
     JsonObject object = new JsonObject();
     message
         .getAllFields()

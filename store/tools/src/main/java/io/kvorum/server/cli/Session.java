@@ -82,10 +82,10 @@ public final class Session implements AutoCloseable {
   public final Duration commandTimeout;
 
   /** The endpoint of the latest call. After a linearizable read, it is known to be up to date. */
-  volatile Address lastUsed;
+  public volatile Address lastUsed;
 
-  private final Cluster cluster;
-  private final ConnectionLimits limits;
+  public final Cluster cluster;
+  public final ConnectionLimits limits;
   private final Duration dialTimeout;
   private final Failover failover;
   private final HistoryTracker history = new HistoryTracker();
@@ -327,7 +327,7 @@ public final class Session implements AutoCloseable {
                         endpoint, failure == null ? Status.OK : Status.fromThrowable(failure))));
   }
 
-  Connection connection(Address endpoint) throws IOException {
+  public Connection connection(Address endpoint) throws IOException {
     return failover.connection(endpoint);
   }
 

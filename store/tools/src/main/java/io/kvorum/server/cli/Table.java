@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Prints rows in aligned columns. A very long cell shifts only the rest of its own row. */
-final class Table {
+public final class Table {
   private static final int WIDTH_MAX = 120;
   private static final int BLOCK_CHARS = 4 << 20;
 
@@ -22,13 +22,13 @@ final class Table {
    *
    * @param numberColumns how many of the first columns are aligned to the right
    */
-  Table(int numberColumns, List<String> headings) {
+  public Table(int numberColumns, List<String> headings) {
     this.numberColumns = numberColumns;
     this.widths = new int[headings.size()];
     add(headings);
   }
 
-  void add(List<String> row) {
+  public void add(List<String> row) {
     rows.add(row);
     for (int i = 0; i < row.size(); i++) {
       int length = row.get(i).length();
@@ -38,14 +38,14 @@ final class Table {
   }
 
   /** Bounds the memory of a table of any length. Later rows may have wider columns. */
-  void printIfLarge(Printer printer) throws IOException {
+  public void printIfLarge(Printer printer) throws IOException {
     if (chars > BLOCK_CHARS) {
       print(printer);
     }
   }
 
   /** Prints the rows that have not been printed yet. */
-  void print(Printer printer) throws IOException {
+  public void print(Printer printer) throws IOException {
     for (List<String> row : rows) {
       StringBuilder line = new StringBuilder();
       for (int i = 0; i < row.size(); i++) {

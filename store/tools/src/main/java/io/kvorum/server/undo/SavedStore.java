@@ -10,22 +10,39 @@ import io.kvorum.protocol.mvccpb.KeyValue;
 import io.kvorum.server.backup.BucketOptions;
 import io.kvorum.server.backup.DestinationOptions;
 import io.kvorum.server.backup.ForkCheck;
+import io.kvorum.server.backup.HistoryReplay;
+import io.kvorum.server.backup.HistoryReplay.Sink;
 import io.kvorum.server.backup.Restoring;
 import io.kvorum.server.backup.Selection;
 import io.kvorum.server.backup.TimeCheck;
+import io.kvorum.server.backup.repository.BackupException;
+import io.kvorum.server.backup.repository.Chain;
+import io.kvorum.server.backup.repository.ChainSelector;
+import io.kvorum.server.backup.repository.HistoryBackups;
 import io.kvorum.server.backup.repository.Repository;
+import io.kvorum.server.backup.repository.Target;
+import io.kvorum.server.base.FileTrees;
+import io.kvorum.server.base.ScratchDirectory;
 import io.kvorum.server.cli.CommandContext;
 import io.kvorum.server.cli.KeyRange;
+import io.kvorum.server.cli.Session;
 import io.kvorum.server.migrate.EtcdImport;
 import io.kvorum.server.migrate.SnapshotFile;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.TreeSet;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The backup or etcd snapshot that the options name, restored into a scratch directory. */
+/** The backups, WAL or etcd snapshot that the options name, rebuilt in a scratch directory. */
 final class SavedStore implements AutoCloseable {
   @Option(names = "--from-backup", paramLabel = "LOCATION", description = "read this repository")
   String backup;
@@ -39,65 +56,240 @@ final class SavedStore implements AutoCloseable {
   @Option(names = "--encryption-key-file", paramLabel = "FILE", description = "the backup's key")
   private Path keyFile;
 
-  @Option(names = "--from-snapshot", paramLabel = "FILE", description = "read this etcd snapshot")
-  Path snapshot;
+  @Option(names = "--from-wal", description = "read a member's WAL, if there is no backup")
+  boolean wal;
+
+  @Option(names = "--scratch", paramLabel = "DIR", description = "directory for temporary files")
+  Path scratch = Path.of(System.getProperty("java.io.tmpdir"));
 
   @Mixin private BucketOptions bucket;
 
-  private MvccStore store;
+  /** Whether the revisions are those of the live cluster. */
+  boolean own = true;
+
+  long lastGapEnd;
+  ScratchDirectory temporary;
+
+  /** The chains of one history, by their first revision. */
+  private List<Chain> chains = List.of();
+
+  private Session session;
+  private Session.Identity live;
+  private KeyRange range;
+  private PrintStream err;
+  private Repository backups;
+  private Path directory;
+  private String name;
+  private Runnable closeStore = () -> {};
   private ReadView view;
 
-  /** Chooses the state as {@link Source#live} does. Its keys can be read until {@link #close}. */
-  Source open(CommandContext shell, Path scratch, KeyRange range, long revision, long millis)
-      throws IOException {
-    Path directory = scratch.resolve("store");
-    if (backup != null) {
-      restore(shell, directory, revision, millis);
-    } else if (millis != 0) {
-      throw new IllegalArgumentException("a snapshot has no times; use --rev instead of --time");
-    } else {
-      try (SnapshotFile file = SnapshotFile.open(snapshot)) {
-        if (!file.hasDigest()) {
-          shell.err().println("warning: the snapshot has no checksum, so it may be damaged");
-        }
-        new EtcdImport(shell.err(), System::nanoTime, new EtcdImport.Options(!file.hasDigest(), 0))
-            .run(file, MachineState.getDefaultInstance(), directory);
-      }
-    }
-    store = VersionedStore.open(directory, MvccOptions.DEFAULT);
-    view = store.view();
-    long at = revision > 0 ? revision : view.revision();
-    var rows = view.scan(range.key().toByteArray(), range.end().toByteArray(), at);
-    Source.Keys keys = () -> rows.hasNext() ? KeyValue.parseFrom(rows.next().toByteArray()) : null;
-    return new Source(backup != null ? "backup " + id : "the snapshot", at, millis, keys);
+  boolean isGiven() {
+    return backup != null || wal;
   }
 
-  private void restore(CommandContext shell, Path directory, long revision, long millis)
+  void connect(CommandContext shell, Session session, Session.Identity live, KeyRange range)
       throws IOException {
-    PrintStream err = shell.err();
-    Path received = directory.resolveSibling("received");
+    this.session = session;
+    this.live = live;
+    this.range = range;
+    err = shell.err();
+    temporary = ScratchDirectory.create(scratch, "undo", err);
+    directory = Files.createDirectory(temporary.directory().resolve("source"));
+    if (backup != null) {
+      DestinationOptions location = new DestinationOptions(backup, keyFile, bucket);
+      id = location.backupId(id, false);
+      backups = location.read(shell.environment());
+      var all = backups.backups().backups();
+      var groups = HistoryBackups.group(id == null ? all : Chain.endingAt(all, id).backups());
+      groups.stream()
+          .filter(group -> cluster == null || ChainSelector.isNamed(group, cluster))
+          .reduce((earlier, later) -> isLive(earlier) && !isLive(later) ? earlier : later)
+          .ifPresent(this::use);
+    }
+  }
+
+  private boolean isLive(HistoryBackups group) {
+    return group.mayBeOf(live.clusterId(), live.historyId());
+  }
+
+  private void use(HistoryBackups group) {
+    if (own && !isLive(group)) {
+      err.println("warning: the backups are of another cluster or history: " + group.name());
+    }
+    own = isLive(group);
+    chains = new ArrayList<>(Chain.covering(group.backups(), new Target.Latest()));
+    chains.sort(Comparator.comparingLong(SavedStore::start).thenComparingLong(SavedStore::end));
+  }
+
+  private static long start(Chain chain) {
+    return chain.full().manifest().span().fromRevision();
+  }
+
+  private static long end(Chain chain) {
+    return chain.last().manifest().span().toRevision();
+  }
+
+  /** Returns the revision of the last checkpoint before a time, or 1. */
+  long startBefore(Instant time) {
+    var older = chains.stream().filter(it -> it.full().manifest().span().fromTime().isBefore(time));
+    return older.mapToLong(SavedStore::start).max().orElse(1);
+  }
+
+  Source openSnapshot(Path snapshot, long revision) throws IOException, InterruptedException {
+    try (SnapshotFile file = SnapshotFile.open(snapshot)) {
+      if (!file.hasDigest()) {
+        err.println("warning: the snapshot has no checksum, so it may be damaged");
+      }
+      new EtcdImport(err, System::nanoTime, new EtcdImport.Options(!file.hasDigest(), 0))
+          .run(file, MachineState.getDefaultInstance(), directory.resolve("store"));
+    }
+    own = false;
+    openStore("the snapshot");
+    return at(range, revision > 0 ? revision : view.revision());
+  }
+
+  /** Chooses the state as {@link Source#live} does. Its keys can be read until the next call. */
+  Source open(long revision, long millis) throws IOException, InterruptedException {
     String time = millis == 0 ? null : Instant.ofEpochMilli(millis).toString();
-    DestinationOptions location = new DestinationOptions(backup, keyFile, bucket);
-    id = location.backupId(id, false);
-    try (Repository backups = location.read(shell.environment())) {
-      Selection chosen = Selection.of(backups, id, id == null, cluster, revision, time, err);
-      var checked = TimeCheck.run(backups, chosen, id != null, received, err, WorkListener.NONE);
-      checked.warning().ifPresent(warning -> err.println("warning: " + warning));
-      chosen = checked.selection();
-      Restoring restoring = new Restoring(backups, chosen.chain(), chosen.target(), err);
-      long index = restoring.run(directory, received).index();
-      if (id == null) {
-        ForkCheck.run(backups, chosen, index, err);
-        id = chosen.chain().last().id();
+    Selection chosen;
+    try {
+      chosen = Selection.of(backups, id, id == null, cluster, revision, time, err);
+    } catch (BackupException failed) {
+      boolean placed = revision > 0 || (millis > 0 && own);
+      if (failed.reason() != BackupException.Reason.NOT_FOUND || chains.isEmpty() || !placed) {
+        throw failed;
+      }
+      try {
+        revision = Source.live("", session, range, revision, millis).revision();
+      } catch (IOException unknown) {
+        throw new IOException(failed.getMessage() + "; " + unknown.getMessage(), unknown);
+      }
+      return at(range, revision);
+    }
+    use(chosen.history());
+    Path received = directory.resolve("received");
+    var checked = TimeCheck.run(backups, chosen, id != null, received, err, WorkListener.NONE);
+    checked.warning().ifPresent(warning -> err.println("warning: " + warning));
+    chosen = checked.selection();
+    Restoring restoring = new Restoring(backups, chosen.chain(), chosen.target(), err);
+    long index = restoring.run(directory.resolve("store"), received).index();
+    if (id == null) {
+      ForkCheck.run(backups, chosen, index, err);
+      id = chosen.chain().last().id();
+    }
+    openStore("backup " + id);
+    Source found = at(range, view.revision());
+    return millis == 0 ? found : new Source(name, found.revision(), millis, found.keys());
+  }
+
+  private void openStore(String name) throws IOException {
+    MvccStore store = VersionedStore.open(directory.resolve("store"), MvccOptions.DEFAULT);
+    this.name = name;
+    closeStore = store::close;
+    view = store.view();
+  }
+
+  /** Reads keys at a revision from the open store, the live history or a replay, in this order. */
+  Source at(KeyRange keys, long revision) throws IOException, InterruptedException {
+    long oldestLive = holds(revision) ? Long.MAX_VALUE : oldestLive();
+    if (revision >= oldestLive) {
+      return Source.live("the history", session, keys, revision, 0);
+    } else if (!holds(revision) && isGiven()) {
+      replay(revision, revision, (_, _) -> {});
+    }
+    if (!holds(revision)) {
+      throw uncovered(revision, oldestLive);
+    }
+    var rows = view.scan(keys.key().toByteArray(), keys.end().toByteArray(), revision);
+    Source.Keys pairs = () -> rows.hasNext() ? KeyValue.parseFrom(rows.next().toByteArray()) : null;
+    return new Source(name, revision, timeOf(revision), pairs);
+  }
+
+  private long oldestLive() throws IOException, InterruptedException {
+    return own ? new LiveHistory(session, range).oldest() : Long.MAX_VALUE;
+  }
+
+  private boolean holds(long revision) {
+    return view != null && view.compactRevision() <= revision && revision <= view.revision();
+  }
+
+  private long timeOf(long revision) throws IOException, InterruptedException {
+    var ending = chains.stream().filter(chain -> end(chain) == revision).findFirst();
+    return ending.isPresent()
+        ? ending.get().last().manifest().span().toTime().toEpochMilli()
+        : own ? Source.timeOf(session, revision) : 0;
+  }
+
+  private IOException uncovered(long revision, long oldestLive)
+      throws IOException, InterruptedException {
+    var edges = new TreeSet<>(chains.stream().map(SavedStore::end).toList());
+    edges.addAll(own ? List.of(oldestLive) : List.of());
+    edges.addAll(view == null ? List.of() : List.of(view.compactRevision(), view.revision()));
+    String text =
+        "revision " + revision + " is compacted or missing; the nearest that can be read:";
+    for (Long near : Arrays.asList(edges.lower(revision), edges.higher(revision))) {
+      if (near != null) {
+        long millis = timeOf(near);
+        text += " --rev=" + near + (millis > 0 ? " (" + Instant.ofEpochMilli(millis) + ")" : "");
       }
     }
+    return new IOException(text + (view == null ? "; or use --from-backup or --from-wal" : ""));
+  }
+
+  /** Reports the changes that the live history lacks, and returns the revision after them. */
+  long changes(long first, long limit, Sink sink) throws IOException, InterruptedException {
+    long last = Math.min(limit, oldestLive());
+    long newest = chains.stream().mapToLong(SavedStore::end).max().orElse(0);
+    for (boolean more = true; more && first <= last; more = first <= newest) {
+      long oldest = Math.min(last, replay(first, last, sink));
+      if (oldest > first) {
+        err.println("warning: nothing has the revisions " + first + " to " + (oldest - 1));
+        lastGapEnd = oldest;
+      }
+      first = Math.max(first, Math.min(last, view.revision()) + 1);
+    }
+    return first;
+  }
+
+  /** Replays the chain that has the first revision, or else the next, and returns its oldest. */
+  private long replay(long first, long last, Sink sink) throws IOException {
+    discard();
+    FileTrees.delete(directory);
+    var replay = new HistoryReplay(Files.createDirectory(directory), range, first, last, sink);
+    closeStore = replay::close;
+    if (backup == null) {
+      name = "the WAL";
+      replay.readMember(session);
+    } else if (chains.isEmpty()) {
+      throw new IOException("--from-backup has no full backup of that cluster; try --from-wal");
+    } else {
+      Chain newest = Collections.max(chains.reversed(), Comparator.comparingLong(SavedStore::end));
+      var reaching = chains.stream().filter(chain -> end(chain) >= first);
+      Chain chain = reaching.reduce((a, b) -> start(b) <= first ? b : a).orElse(newest);
+      name = "backup " + chain.last().id() + (last > end(chain) ? " and the WAL" : "");
+      replay.read(backups, chain, err);
+      if (own && end(chain) == end(newest)) {
+        replay.follow(backups, chain, session, err);
+      }
+    }
+    view = replay.view();
+    return replay.oldest();
+  }
+
+  private void discard() {
+    if (view != null) {
+      view.close();
+      view = null;
+    }
+    closeStore.run();
+    closeStore = () -> {};
   }
 
   @Override
-  public void close() {
-    if (view != null) {
-      view.close();
-      store.close();
+  public void close() throws IOException {
+    try (var _ = temporary;
+        var _ = backups) {
+      discard();
     }
   }
 }

@@ -1,7 +1,9 @@
 package io.kvorum.server.undo;
 
+import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Address;
+import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.etcdserverpb.ClusterGrpc;
 import io.kvorum.protocol.etcdserverpb.MemberListRequest;
 import io.kvorum.protocol.mvccpb.KeyValue;
@@ -74,7 +76,18 @@ record Source(String name, long revision, long timeMillis, Keys keys) {
         .toList();
   }
 
-  private static long timeOf(Session session, long at) throws IOException, InterruptedException {
+  /** Returns false if the cluster has compacted this revision. */
+  static boolean isReadable(Session session, KeyRange range, long revision)
+      throws IOException, InterruptedException {
+    try {
+      session.keys(new KeyRange(range.key(), ByteString.EMPTY), revision).next();
+      return true;
+    } catch (StatusRuntimeException failed) {
+      return !EtcdError.COMPACTED.is(failed.getStatus());
+    }
+  }
+
+  static long timeOf(Session session, long at) throws IOException, InterruptedException {
     var request = TimesOfRequest.newBuilder().addRevisions(at).build();
     var method = TimesGrpc.getTimesOfMethod();
     try {

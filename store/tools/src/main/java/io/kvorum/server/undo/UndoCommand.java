@@ -6,7 +6,6 @@ import io.kvorum.client.Calls;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.PointInTime;
 import io.kvorum.client.ShellWords;
-import io.kvorum.server.base.ScratchDirectory;
 import io.kvorum.server.cli.ClientCommand;
 import io.kvorum.server.cli.CommandContext;
 import io.kvorum.server.cli.ConnectionOptions;
@@ -42,6 +41,8 @@ import picocli.CommandLine.Spec;
     description = "Puts a key or a prefix back as it was. Without --apply, it only previews.")
 public final class UndoCommand extends ClientCommand {
   private static final int INCOMPLETE = 3;
+  private static final String STALE_BASE =
+      "the writes since --base-rev are compacted or too many; omit it";
   private static final Set<String> PINNED =
       Set.of("--time", "--rev", "--id", "--base-rev", "--apply", "--plan", "--target", "--hash");
   private static final Set<String> OF_TARGET =
@@ -86,8 +87,8 @@ public final class UndoCommand extends ClientCommand {
   @Option(names = "--max-txn-ops", paramLabel = "N", description = "keys per transaction (128)")
   private int opsMax = 128;
 
-  @Option(names = "--scratch", paramLabel = "DIR", description = "directory for temporary files")
-  private Path scratch = Path.of(System.getProperty("java.io.tmpdir"));
+  @Option(names = "--from-snapshot", paramLabel = "FILE", description = "read this etcd snapshot")
+  private Path snapshot;
 
   @Mixin private SavedPlan kept;
   @Mixin private SavedStore saved;
@@ -116,9 +117,10 @@ public final class UndoCommand extends ClientCommand {
     to = to == null ? key : to;
     target = KeyRange.of(to, null, prefix, false);
     boolean remote = other.given().namesCluster();
-    long files = Stream.of(saved.backup, saved.snapshot).filter(file -> file != null).count();
+    long files = Stream.of(saved.backup, snapshot).filter(file -> file != null).count();
     boolean own = !remote && files == 0;
-    refuse(files > (remote ? 0 : 1), "give only one source: a backup, a snapshot or a cluster");
+    refuse(files + (saved.wal ? 1 : 0) > (remote ? 0 : 1), "give only one source of the old keys");
+    refuse(snapshot != null && time != null, "a snapshot has no times; use --rev instead");
     refuse(saved.id != null && saved.backup == null, "--id needs --from-backup");
     refuse(revision < 0 || base < 0 || opsMax < 1, "revisions and --max-txn-ops must be above 0");
     refuse(time == null ? own && revision == 0 : revision > 0, "give either --time or --rev");
@@ -136,7 +138,6 @@ public final class UndoCommand extends ClientCommand {
     KeyRange from = KeyRange.of(key, null, prefix, false);
     try (Session session = open();
         Session origin = remote ? open(other.given()) : session;
-        ScratchDirectory temporary = ScratchDirectory.create(scratch, "undo", shell.err());
         SavedStore store = saved) {
       identity = session.pin(target);
       String reached = "cluster " + identity + " at " + session.endpoints();
@@ -154,14 +155,16 @@ public final class UndoCommand extends ClientCommand {
           !kept.bindTo(header.getClusterId(), target, base),
           "--plan is not of this cluster, KEY and --base-rev; use the command that its run"
               + " printed");
-      String name = own ? "the history" : "the other cluster";
+      store.connect(shell, session, identity, from);
+      findPlan(revision);
+      boolean stale = baseGiven && base < began && !Source.isReadable(session, target, base + 1);
+      refuse(stale && !kept.exists(), STALE_BASE);
+      // The WAL may have moved on since an interrupted run.
       Source source =
-          files > 0
-              ? store.open(shell, temporary.directory(), from, revision, millis)
-              : Source.live(name, origin, from, revision, millis);
-      if (apply) {
-        findPlan(temporary.directory(), source.revision());
-      }
+          kept.exists() && saved.isGiven()
+              ? new Source("the saved changes", revision, 0, () -> null)
+              : source(origin, from, millis);
+      findPlan(source.revision());
       Instant instant = Instant.ofEpochMilli(source.timeMillis());
       String at =
           source.timeMillis() > 0 ? PointInTime.format(instant, clock.getZone()) : "unknown";
@@ -169,8 +172,8 @@ public final class UndoCommand extends ClientCommand {
       report.say("Target: " + reached, "target", identity.toString());
       String chosen = "Source: revision " + source.revision() + " of " + source.name();
       report.say(chosen + ", time " + at, "time", source.timeMillis() > 0 ? at : null);
-      restore(
-          session, source, own, Files.createTempFile(temporary.directory(), "plan", ""), report);
+      Path plan = Files.createTempFile(store.temporary.directory(), "plan", "");
+      restore(session, source, own, plan, report);
       if (report.count(Action.OVERSIZED) > 0 && kept.exists()) {
         warn("the changes stay in " + kept.file + "; raise the limit and continue, or delete it");
       } else {
@@ -192,9 +195,26 @@ public final class UndoCommand extends ClientCommand {
     }
   }
 
-  private void findPlan(Path own, long at) throws IOException {
-    String sources = commands.options(name -> name.matches("--from-.*|--cluster"));
-    base = kept.find(own, List.of(identity, key, at, leases, sources).toString(), !baseGiven);
+  private Source source(Session origin, KeyRange from, long millis)
+      throws IOException, InterruptedException {
+    if (snapshot != null) {
+      return saved.openSnapshot(snapshot, revision);
+    } else if (saved.backup != null) {
+      return saved.open(revision, millis);
+    } else if (other.given().namesCluster()) {
+      return Source.live("the other cluster", origin, from, revision, millis);
+    }
+    Source live = Source.live("the history", origin, from, revision, millis);
+    findPlan(live.revision());
+    boolean lost = !kept.exists() && !Source.isReadable(origin, from, live.revision());
+    return lost ? saved.at(from, live.revision()) : live;
+  }
+
+  private void findPlan(long at) throws IOException {
+    Path own = saved.temporary.directory();
+    String sources = commands.options(name -> name.matches("--from-.*|--cluster|--id"));
+    String request = List.of(identity, key, at, leases, sources).toString();
+    base = apply ? kept.find(own, request, !baseGiven) : base;
     if (!continued && kept.file != null) {
       continued = true;
       warn("continuing the interrupted run that has saved " + kept.file);
@@ -207,13 +227,11 @@ public final class UndoCommand extends ClientCommand {
     long now = deleted.catchUp();
     // The reverse of a continued run must also cover its earlier parts.
     long before = continued ? base : now;
-    if (kept.exists() && !deleted.complete) {
+    if (kept.exists() && (!deleted.complete || saved.isGiven())) {
       write(kept.file, session, deleted, report, before, false);
       return;
     }
-    refuse(
-        baseGiven && !deleted.complete,
-        "the writes since --base-rev are compacted or too many; omit it");
+    refuse(baseGiven && !deleted.complete, STALE_BASE);
     Planner planner = new Planner(session, base, deleted, leases, own);
     long bytes;
     OutputStream file = apply ? Files.newOutputStream(plan) : OutputStream.nullOutputStream();
@@ -246,7 +264,7 @@ public final class UndoCommand extends ClientCommand {
       String pins = " --rev=" + source.revision() + " --base-rev=" + base + " --apply";
       pins += " --target=" + identity + " --hash=" + hash;
       if (apply) {
-        plan = kept.keep(plan, scratch);
+        plan = kept.keep(plan, saved.scratch);
         pins += " --plan=" + ShellWords.quote(plan);
       }
       String backup = saved.id == null ? "" : " --id=" + saved.id;

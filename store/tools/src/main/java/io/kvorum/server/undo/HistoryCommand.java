@@ -1,39 +1,38 @@
-package io.kvorum.server.cli;
+package io.kvorum.server.undo;
 
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
-import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Address;
-import io.kvorum.client.BlockingWatch;
 import io.kvorum.client.KubernetesObject;
 import io.kvorum.client.PointInTime;
-import io.kvorum.client.WatchEnd;
-import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
-import io.kvorum.protocol.etcdserverpb.WatchGrpc;
-import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.protocol.v1.TimesGrpc;
 import io.kvorum.protocol.v1.TimesOfRequest;
+import io.kvorum.server.backup.HistoryReplay.Sink;
+import io.kvorum.server.cli.ClientCommand;
+import io.kvorum.server.cli.CommandContext;
+import io.kvorum.server.cli.JsonList;
+import io.kvorum.server.cli.KeyRange;
+import io.kvorum.server.cli.Printer;
+import io.kvorum.server.cli.Session;
 import io.kvorum.server.cli.Session.Kind;
-import io.kvorum.server.kv.TimesService;
+import io.kvorum.server.cli.Table;
 import java.io.IOException;
 import java.time.Clock;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.stream.Gatherers;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kvorum history}. It replays a watch up to the revision that is current at its start. */
+/** {@code kvorum history}. It lists the changes up to the revision that is current at its start. */
 @Command(description = "Lists the puts and deletes of a key or a prefix, oldest first.")
 public final class HistoryCommand extends ClientCommand {
   private static final int VALUE_BYTES_SHOWN = 60;
-  private static final Duration POLL = Duration.ofMillis(50);
 
   @Parameters(paramLabel = "KEY", description = "the key or prefix")
   private String key;
@@ -46,6 +45,8 @@ public final class HistoryCommand extends ClientCommand {
 
   @Option(names = "--since", paramLabel = "TIME", description = "begin at " + PointInTime.FORMS)
   private String since;
+
+  @Mixin private SavedStore saved;
 
   private final Clock clock = PointInTime.systemClock();
   private final Table table = new Table(1, List.of("REVISION", "TIME", "EVENT", "KEY", "VALUE"));
@@ -64,18 +65,26 @@ public final class HistoryCommand extends ClientCommand {
     sinceSecond = since == null ? 0 : PointInTime.parse("--since", since, clock).getEpochSecond();
     json = new JsonList(printer, "events", "\n");
     long compacted = 0;
-    try (Session session = open()) {
-      var now = session.header(range);
-      timeSources.addAll(session.endpoints());
-      var member = session.connection(session.lastUsed);
-      for (first = Math.max(1, first); first <= now.getRevision(); compacted = first) {
-        try (var watch = member.call(channel -> watch(channel, range, session.commandTimeout))) {
-          first = replay(session, watch, now.getRevision(), printer);
-        }
-        if (first == 0) {
-          break;
-        }
+    try (Session session = open();
+        SavedStore store = saved) {
+      long now = session.revision(range);
+      Sink sink =
+          (page, known) -> {
+            long[] millis = times(session, page, known);
+            for (int i = 0; i < millis.length; i++) {
+              print(printer, page.get(i), millis[i]);
+            }
+            printer.flush();
+          };
+      first = Math.max(1, first);
+      if (store.isGiven()) {
+        store.connect(shell, session, session.pin(range), range);
+        first = Math.max(first, store.startBefore(Instant.ofEpochSecond(sinceSecond)));
       }
+      timeSources.addAll(store.own ? session.endpoints() : List.of());
+      first = store.isGiven() ? store.changes(first, Long.MAX_VALUE, sink) : first;
+      compacted = store.own ? new LiveHistory(session, range).read(first, now, sink) : 0;
+      compacted = Math.max(compacted, store.lastGapEnd);
     }
     if (printer.isJson()) {
       json.end(",\"compact_revision\":" + compacted);
@@ -83,7 +92,10 @@ public final class HistoryCommand extends ClientCommand {
       table.print(printer);
     }
     printer.flush();
-    if (compacted > 0) {
+    if (compacted > 0 && !saved.isGiven()) {
+      warn("for older changes, add --from-backup LOCATION or --from-wal");
+    }
+    if (compacted > saved.lastGapEnd) {
       warn("a compaction has removed the changes before revision " + compacted);
     }
     if (!found && !prefix) {
@@ -93,52 +105,12 @@ public final class HistoryCommand extends ClientCommand {
     return 0;
   }
 
-  private BlockingWatch watch(Channel channel, KeyRange range, Duration timeout) {
-    var request = WatchCreateRequest.newBuilder().setKey(range.key()).setRangeEnd(range.end());
-    var watch = new BlockingWatch(WatchGrpc.newBlockingV2Stub(channel), "the member has stopped");
-    watch.start(request.setStartRevision(first).setFragment(true).build(), timeout);
-    return watch;
-  }
-
-  /** Returns 0 at the end, or the revision of a compaction that has cancelled the watch. */
-  private long replay(Session session, BlockingWatch watch, long last, Printer printer)
-      throws IOException, InterruptedException {
-    // A member is silent while it scans a long history without a match.
-    long pollsMax = session.commandTimeout.plusMinutes(1).dividedBy(POLL);
-    for (long polls = 0; polls < pollsMax; polls++) {
-      WatchResponse response = watch.next(POLL).orElse(null);
-      if (response == null) {
-        watch.requestProgress();
-        continue;
-      } else if (response.getCompactRevision() > first) {
-        return response.getCompactRevision();
-      } else if (response.getCanceled()) {
-        throw WatchEnd.of(response).asRuntimeException();
-      }
-      List<Event> events = response.getEventsList();
-      var wanted = events.stream().filter(event -> event.getKv().getModRevision() <= last);
-      for (var page : wanted.gather(Gatherers.windowFixed(TimesService.REVISIONS_MAX)).toList()) {
-        long[] millis = times(session, page);
-        for (int i = 0; i < millis.length; i++) {
-          print(printer, page.get(i), millis[i]);
-        }
-        printer.flush();
-        polls = 0;
-      }
-      if (events.isEmpty()
-          ? response.getHeader().getRevision() >= last
-          : events.getLast().getKv().getModRevision() > last) {
-        return 0;
-      }
-    }
-    throw new IOException("the member has not sent the whole history; raise --command-timeout");
-  }
-
   /** Asks the endpoints in turn while a time is unknown. One that fails is not asked again. */
-  private long[] times(Session session, List<Event> events) throws InterruptedException {
+  private long[] times(Session session, List<Event> events, long logged) throws IOException {
     var request = TimesOfRequest.newBuilder();
     events.forEach(event -> request.addRevisions(event.getKv().getModRevision()));
     long[] millis = new long[events.size()];
+    Arrays.fill(millis, logged);
     for (int i = 0; i < timeSources.size() && Arrays.stream(millis).anyMatch(t -> t == 0); ) {
       List<Address> one = List.of(timeSources.get(i));
       try {
@@ -148,6 +120,9 @@ public final class HistoryCommand extends ClientCommand {
         i++;
       } catch (StatusRuntimeException | IOException failed) {
         warn(timeSources.remove(i) + " provides no times: " + failed.getMessage());
+      } catch (InterruptedException stop) {
+        Thread.currentThread().interrupt();
+        throw new IOException("the command was interrupted", stop);
       }
     }
     return millis;
