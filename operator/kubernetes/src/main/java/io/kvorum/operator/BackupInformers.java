@@ -1,35 +1,122 @@
 package io.kvorum.operator;
 
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.javaoperatorsdk.operator.api.config.ControllerConfigurationOverrider;
 import io.javaoperatorsdk.operator.api.reconciler.EventSourceContext;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.javaoperatorsdk.operator.processing.event.source.IndexerResourceCache;
+import io.javaoperatorsdk.operator.processing.event.source.ResourceAction;
+import io.javaoperatorsdk.operator.processing.event.source.controller.ResourceEvent;
+import io.javaoperatorsdk.operator.processing.event.source.inbound.SimpleInboundEventSource;
 import io.javaoperatorsdk.operator.processing.event.source.informer.InformerEventSource;
+import io.kvorum.operator.backup.BackupPlanner;
+import io.kvorum.operator.backup.DeltaReduction;
+import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.runtime.kubernetes.BackupCaches;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** What wakes the reconcilers of backups and schedules, and the caches behind it. Jobs are watched by their label, so that nobody else's are kept. */
 public final class BackupInformers implements BackupCaches {
+  static final String BY_NAMESPACE = "by-namespace";
+  private static final int SYNC_MINUTES = 10;
+
+  /** Wakes a cluster for the events of its backups. */
+  final SimpleInboundEventSource<KvorumCluster> clusterEvents = new SimpleInboundEventSource<>("backups");
+
+  private final SimpleInboundEventSource<KvorumBackupSchedule> scheduleEvents = new SimpleInboundEventSource<>("backups");
+  private final CompletableFuture<Void> synced = new CompletableFuture<>();
+
+  private final BackupEvents backupEvents = new BackupEvents();
+
+  private final Function<ResourceID, Optional<KvorumCluster>> clusters;
   private volatile IndexerResourceCache<KvorumBackup> backups;
   private volatile IndexerResourceCache<KvorumBackupSchedule> schedules;
   private volatile InformerEventSource<Job, KvorumBackup> jobs;
 
+  /** The SDK starts it when the backups have been listed. */
+  private final class BackupEvents extends SimpleInboundEventSource<KvorumBackup> {
+    @Override
+    public void start() {
+      super.start();
+      synced.complete(null);
+      backups.list().collect(Collectors.groupingBy(BackupInformers::clusterOf)).values().forEach(own -> DeltaReduction.newestFinished(own).ifPresent(this::wake));
+    }
+
+    /** The SDK drops all other types of events for an object that has had no pass. */
+    void wake(KvorumBackup backup) {
+      if (!backup.isMarkedForDeletion() && !isBeingReduced(backup)) {
+        getEventHandler().handleEvent(new ResourceEvent(ResourceAction.UPDATED, ResourceID.fromResource(backup), backup));
+      }
+    }
+  }
+
+  BackupInformers(Function<ResourceID, Optional<KvorumCluster>> clusters) {
+    this.clusters = clusters;
+  }
+
+  /** Makes the informer of the backups' reconciler serve all others, and gives settled backups neither a first pass nor a timer. */
+  public void configure(ControllerConfigurationOverrider<KvorumBackup> controller, Predicate<KvorumBackup> settled) {
+    controller.withReconciliationMaxInterval(null).withGenericFilter(this::wakeOthers)
+        .withOnAddFilter(backup -> !backup.hasFinalizer(Api.FINALIZER) || !settled.test(backup)).withOnUpdateFilter((backup, _) -> !isBeingReduced(backup));
+  }
+
+  /** A pass would give such a delta its finalizer again. */
+  private static boolean isBeingReduced(KvorumBackup backup) {
+    return backup.getFinalizers().isEmpty() && DeltaReduction.isPlain(backup);
+  }
+
+  private boolean wakeOthers(KvorumBackup backup) {
+    if (synced.isDone() && !isBeingReduced(backup)) {
+      clusterEvents.propagateEvent(clusterOf(backup));
+      if (scheduleEvents.isRunning()) {
+        schedulesOf(backup).forEach(scheduleEvents::propagateEvent);
+      }
+    }
+    return true;
+  }
+
+  private static ResourceID clusterOf(KvorumBackup backup) {
+    return new ResourceID(backup.getSpec().clusterRef(), backup.getMetadata().getNamespace());
+  }
+
+  /** Wakes the backups whose status does not fit the cluster's spec. */
+  void follow(KvorumCluster cluster) {
+    List<KvorumBackup> own = backups(cluster.getMetadata().getNamespace()).stream().filter(one -> clusterOf(one).isSameResource(cluster)).toList();
+    BackupPlanner.outdated(own, cluster.hasExtendedStatus()).forEach(backupEvents::wake);
+  }
+
+  @Override
+  public Optional<KvorumCluster> cluster(String namespace, String name) {
+    return clusterEvents.isRunning() ? clusters.apply(new ResourceID(name, namespace)) : Optional.empty();
+  }
+
   List<EventSource<?, KvorumBackup>> ofBackups(EventSourceContext<KvorumBackup> context) {
     backups = context.getPrimaryCache();
+    backups.addIndexer(BY_NAMESPACE, backup -> List.of(backup.getMetadata().getNamespace()));
     jobs =
         new InformerEventSource<>(
             Informers.paged(Job.class, KvorumBackup.class)
                 .withLabelSelector(Names.BACKUP_JOB)
+                .withOnAddFilter(job -> {
+                  backupOf(job).forEach(id -> backups.get(id).ifPresent(backupEvents::wake));
+                  return true;
+                })
                 .withSecondaryToPrimaryMapper(BackupInformers::backupOf)
                 .build(),
             context);
-    return List.of(jobs);
+    return List.of(jobs, backupEvents);
   }
 
   /** By its label, because a restored Job has no owner. */
@@ -41,7 +128,7 @@ public final class BackupInformers implements BackupCaches {
   /** A schedule is woken by the backups of its cluster: its own runs, and those that keep it from beginning one. */
   EventSource<?, KvorumBackupSchedule> ofSchedules(EventSourceContext<KvorumBackupSchedule> context) {
     schedules = context.getPrimaryCache();
-    return new InformerEventSource<>(Informers.paged(KvorumBackup.class, KvorumBackupSchedule.class).withSecondaryToPrimaryMapper(this::schedulesOf).build(), context);
+    return scheduleEvents;
   }
 
   private Set<ResourceID> schedulesOf(KvorumBackup backup) {
@@ -53,7 +140,9 @@ public final class BackupInformers implements BackupCaches {
 
   @Override
   public List<KvorumBackup> backups(String namespace) {
-    return backups.list(namespace, backup -> true).toList();
+    // Without leader election, the SDK starts each reconciler as soon as its own caches are filled.
+    synced.copy().orTimeout(SYNC_MINUTES, TimeUnit.MINUTES).join();
+    return backups.byIndex(BY_NAMESPACE, namespace);
   }
 
   @Override

@@ -44,7 +44,7 @@ public final class BackupReconciler implements Reconciler<KvorumBackup>, Cleaner
     this.runtime = runtime;
   }
 
-  /** What a pass came to. */
+  /** What a pass came to. A settled backup has no next pass, which is zero. */
   private record Outcome(boolean released, Duration next) {}
 
   @Override
@@ -54,7 +54,8 @@ public final class BackupReconciler implements Reconciler<KvorumBackup>, Cleaner
 
   @Override
   public UpdateControl<KvorumBackup> reconcile(KvorumBackup backup, Context<KvorumBackup> context) {
-    return UpdateControl.<KvorumBackup>noUpdate().rescheduleAfter(pass(backup).next());
+    Duration next = pass(backup).next();
+    return next.isZero() ? UpdateControl.noUpdate() : UpdateControl.<KvorumBackup>noUpdate().rescheduleAfter(next);
   }
 
   @Override
@@ -82,7 +83,7 @@ public final class BackupReconciler implements Reconciler<KvorumBackup>, Cleaner
         return new Outcome(true, plan.requeueAfter());
       }
       plan.action().ifPresent(one -> runtime.execute(one, seen));
-      return new Outcome(action instanceof BackupAction.Release, plan.requeueAfter());
+      return new Outcome(action instanceof BackupAction.Release, action == null && runtime.isSettled(backup) ? Duration.ZERO : plan.requeueAfter());
     } catch (RefusedException e) {
       runtime.publishOnce(e.refusal().event(), backup);
       return new Outcome(false, AFTER_REFUSAL);

@@ -5,27 +5,27 @@ import io.javaoperatorsdk.operator.processing.event.source.inbound.SimpleInbound
 import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
-import io.kvorum.operator.runtime.kubernetes.Caches;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Reconciles a cluster's operations and schedules when the cluster is new or its spec has changed,
- * because their conditions depend on it. Informers of their own would cache each cluster twice
- * more.
+ * Reconciles a cluster's operations, backups and schedules when the cluster is new or its spec has
+ * changed, because their conditions depend on it. Informers of their own would cache each cluster
+ * twice more.
  */
 public final class Dependents {
   final SimpleInboundEventSource<KvorumOperation> operations = new SimpleInboundEventSource<>();
   final SimpleInboundEventSource<KvorumBackupSchedule> schedules = new SimpleInboundEventSource<>();
   private final Map<ResourceID, String> specs = new ConcurrentHashMap<>();
 
-  void follow(KvorumCluster cluster, Caches caches) {
+  void follow(KvorumCluster cluster, Informers caches) {
     String spec = cluster.getMetadata().getUid() + "/" + cluster.getMetadata().getGeneration();
     if (spec.equals(specs.put(ResourceID.fromResource(cluster), spec))) {
       return;
     }
     String namespace = cluster.getMetadata().getNamespace();
     String name = cluster.getMetadata().getName();
+    caches.backupInformers().follow(cluster);
     caches.operations(namespace, name).stream()
         .map(ResourceID::fromResource)
         .forEach(operations::propagateEvent);

@@ -56,7 +56,7 @@ public final class Informers implements Caches {
   private volatile InformerEventSource<Pod, KvorumCluster> pods;
   private volatile InformerEventSource<PersistentVolumeClaim, KvorumCluster> claims;
   private volatile InformerEventSource<KvorumOperation, KvorumCluster> operations;
-  private volatile InformerEventSource<KvorumBackup, KvorumCluster> backups;
+  private final BackupInformers backups = new BackupInformers(id -> clusters.get(id));
   private volatile InformerEventSource<KvorumBackupSchedule, KvorumCluster> schedules;
   private volatile InformerEventSource<Node, KvorumCluster> nodes;
   private final Map<ResourceID, List<String>> workloadProblems = new ConcurrentHashMap<>();
@@ -73,13 +73,13 @@ public final class Informers implements Caches {
     pods.addIndexer(BY_NODE, pod -> List.of(Api.orEmpty(pod.getSpec().getNodeName())));
     claims = labelled(reduced(PersistentVolumeClaim.class), context);
     operations = about(KvorumOperation.class, operation -> operation.getSpec().clusterRef(), context);
-    backups = about(KvorumBackup.class, backup -> backup.getSpec().clusterRef(), context);
     schedules = about(KvorumBackupSchedule.class, schedule -> schedule.getSpec().clusterRef(), context);
+    schedules.addIndexer(BackupInformers.BY_NAMESPACE, schedule -> List.of(schedule.getMetadata().getNamespace()));
     nodes =
         new InformerEventSource<>(
             reduced(Node.class).withSecondaryToPrimaryMapper(this::concerned).withOnUpdateFilter(Informers::matters).withWatchAllNamespaces().build(), context);
     List<EventSource<?, KvorumCluster>> sources =
-        new ArrayList<>(List.of(pods, claims, labelled(reduced(KvorumMember.class), context), operations, backups, schedules, nodes));
+        new ArrayList<>(List.of(pods, claims, labelled(reduced(KvorumMember.class), context), operations, backups.clusterEvents, schedules, nodes));
     var watched = context.getControllerConfiguration().getInformerConfig();
     // Without a Service, clients cannot connect, and without its PodDisruptionBudget, a drain can break the quorum. So a deletion does not wait for a timer.
     APPLIED.stream()
@@ -220,12 +220,17 @@ public final class Informers implements Caches {
 
   @Override
   public List<KvorumBackup> backups(String namespace) {
-    return backups.list(namespace, backup -> true).toList();
+    return backups.backups(namespace);
+  }
+
+  /** Returns the only cache of backups. */
+  public BackupInformers backupInformers() {
+    return backups;
   }
 
   @Override
   public List<KvorumBackupSchedule> schedules(String namespace) {
-    return schedules.list(namespace, schedule -> true).toList();
+    return schedules.byIndex(BackupInformers.BY_NAMESPACE, namespace);
   }
 
   /** Stores what the reconcile of a cluster's users has found. */

@@ -5,8 +5,11 @@ import com.fasterxml.jackson.annotation.JsonIncludeProperties;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.deser.std.StringDeserializer;
 import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.TextNode;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.ContainerState;
 import io.fabric8.kubernetes.api.model.ContainerStatus;
@@ -20,6 +23,7 @@ import io.fabric8.kubernetes.api.model.PodSpec;
 import io.fabric8.kubernetes.api.model.PodStatus;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumMember;
 import java.io.IOException;
 import java.util.List;
@@ -34,6 +38,9 @@ public final class ReducedObjects {
 
   @JsonIgnoreProperties({"managedFields", "fieldsV1"})
   private interface Unmanaged {}
+
+  @JsonDeserialize(converter = CachedBackups.class)
+  private interface Shrunk {}
 
   @JsonIncludeProperties("metadata")
   private interface OnlyMetadata {}
@@ -77,6 +84,19 @@ public final class ReducedObjects {
   /** Drops only managedFields, or the lists of fields in them. A status update ignores both. */
   public static KubernetesSerialization ofWholeObjects(boolean keepsManagers) {
     return new KubernetesSerialization(mapper(keepsManagers), true);
+  }
+
+  /** Returns the serialization for the informers of the reconcilers' own kinds. */
+  public static KubernetesSerialization ofReconciledObjects() {
+    var nodes =
+        new JsonNodeFactory() {
+          @Override
+          public TextNode textNode(String text) {
+            return super.textNode(text == null ? null : text.intern());
+          }
+        };
+    ObjectMapper mapper = mapper(false).setNodeFactory(nodes);
+    return new KubernetesSerialization(mapper.addMixIn(KvorumBackup.class, Shrunk.class), true);
   }
 
   /** Returns the serialization for the informers of nodes and of the clusters' objects. */

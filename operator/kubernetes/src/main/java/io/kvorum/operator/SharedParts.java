@@ -93,7 +93,7 @@ final class SharedParts extends BeanDeserializerModifier {
   }
 
   @SuppressWarnings("unchecked") // Equal parts have the same type.
-  private synchronized <T> T shared(T part) {
+  synchronized <T> T shared(T part) {
     Object known = parts.computeIfAbsent(part, WeakReference::new).get();
     return known == null ? part : (T) known;
   }

@@ -100,7 +100,7 @@ public final class OperatorProcess {
 
   void start(@Observes StartupEvent event) {
     Clock clock = Clock.systemUTC();
-    client = new KubernetesClientBuilder().withKubernetesSerialization(ReducedObjects.ofWholeObjects(false)).build();
+    client = new KubernetesClientBuilder().withKubernetesSerialization(ReducedObjects.ofReconciledObjects()).build();
     Settings settings = Settings.of(System.getenv(), () -> client.getApiGroup("security.openshift.io") != null);
     if (settings.updatesKinds()) {
       CrdInstaller.update(client);
@@ -120,11 +120,10 @@ public final class OperatorProcess {
     Dependents dependents = new Dependents();
     made.register(new ClusterReconciler(informers, id -> unit(installation, author, id), new ClusterMetrics(metrics), dependents), override -> watch(override, settings));
     made.register(new OperationAdmission(working, clock, dependents), override -> watch(override, settings));
-    BackupInformers backups = new BackupInformers();
+    BackupInformers backups = informers.backupInformers();
     BackupRuntime runtime = new BackupRuntime(installation, backups);
-    // Backups are kept by the hundred; one that is at its end is looked at when something happens to it.
-    made.register(new BackupReconciler(backups, runtime), override -> watch(override, settings).withReconciliationMaxInterval(LOOK_SELDOM));
-    made.register(new ScheduleReconciler(backups, runtime, dependents), override -> watch(override, settings));
+    made.register(new BackupReconciler(backups, runtime), override -> backups.configure(watch(override, settings), runtime::isSettled));
+    made.register(new ScheduleReconciler(backups, runtime, dependents), override -> watch(override, settings).withReconciliationMaxInterval(LOOK_SELDOM));
     WorkloadInformers workloads = new WorkloadInformers(informers, new KubernetesClientBuilder().withKubernetesSerialization(ReducedObjects.ofAgentPods()).build());
     Optional<UserInformers> users = UserObjects.served(client, settings.namespaces()) ? Optional.of(new UserInformers()) : Optional.empty();
     if (users.isPresent()) {

@@ -47,6 +47,12 @@ public sealed interface BackupAction {
     }
   }
 
+  /** Records deltas on the backup that they build on, and then deletes only their objects. See {@link DeltaReduction}. */
+  record RecordDeltas(KvorumBackup base, List<KvorumBackup> deltas) implements BackupAction {}
+
+  /** Sets {@link JobScope#KEEP_DEPENDENTS}. */
+  record KeepDependents(KvorumBackup base) implements BackupAction {}
+
   /** Makes a KvorumBackup. */
   record CreateBackup(String name, KvorumBackupSpec spec, Map<String, String> labels) implements BackupAction {
     public CreateBackup {

@@ -1,5 +1,6 @@
 package io.kvorum.operator.backup;
 
+import io.kvorum.operator.crd.BackupSpec;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumCluster;
 import java.time.Instant;
@@ -27,6 +28,15 @@ public record BackupObservation(
     jobs = List.copyOf(jobs);
     strayJobs = List.copyOf(strayJobs);
     restores = List.copyOf(restores);
+  }
+
+  /** Returns the backups that name the same cluster. */
+  List<KvorumBackup> ofCluster() {
+    return backups.stream().filter(one -> one.getSpec().clusterRef().equals(backup.getSpec().clusterRef())).toList();
+  }
+
+  boolean takesDeltas() {
+    return cluster.map(one -> one.getSpec().backup()).filter(BackupSpec::continuous).isPresent();
   }
 
   /** Returns the same moment for another backup of the same cluster, without its Jobs. */

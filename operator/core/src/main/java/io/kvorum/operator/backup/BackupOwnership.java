@@ -41,8 +41,15 @@ public final class BackupOwnership {
     this.restoredFrom =
         recovery()
             .flatMap(recovery -> Places.resolve(recovery, spec(), all).restore())
-            .map(restore -> Places.repository(restore.storage().destination()));
+            .map(restore -> restore.storage().destination())
+            .or(() -> recovery().flatMap(recovery -> placeOfDelta(recovery.backupRef(), all)))
+            .map(Places::repository);
     collectClusterIds();
+  }
+
+  private static Optional<Destination> placeOfDelta(String name, List<KvorumBackup> all) {
+    var bases = all.stream().filter(base -> RecordedDeltas.of(base).mayContain(name));
+    return bases.findFirst().map(base -> base.known().destination());
   }
 
   /** Every round but the last one adds an id or a UID, so their number bounds the loop. */

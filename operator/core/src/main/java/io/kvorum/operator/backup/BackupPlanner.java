@@ -1,6 +1,10 @@
 package io.kvorum.operator.backup;
 
+import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus;
+import io.kvorum.operator.event.Readiness;
+import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 /** Decides what one pass over a backup does: a pure function of the observation. */
@@ -27,6 +31,21 @@ public final class BackupPlanner {
       new BackupRun(pass).plan();
     }
     pass.deleteLingeringJob();
+    pass.maintainOthers();
     return pass.finish();
+  }
+
+  /** Returns whether the backup needs no pass until it, one of its Jobs or its cluster's spec changes. */
+  public static boolean isSettled(KvorumBackup backup, Instant at) {
+    KvorumBackupStatus known = backup.known();
+    return known.phase().isFinal() && known.job().isEmpty() && !backup.isMarkedForDeletion() && StoredStatus.isPresentOn(backup)
+        && !Confirmation.isOpen(known) && !Confirmation.isUnchecked(backup, at) && !BackupRun.isVerificationAsked(backup, known);
+  }
+
+  /** Returns those backups of a cluster that keep their objects, and whose status is of an earlier release or of another spec.extendedStatus. */
+  public static List<KvorumBackup> outdated(List<KvorumBackup> ofCluster, boolean extendedStatus) {
+    var reduced = Chains.among(DeltaReduction.plan(new Chains(ofCluster)).stream().flatMap(step -> step.deltas().stream()).toList());
+    return ofCluster.stream().filter(reduced.negate()).filter(one -> one.known().condition(Readiness.READY).isEmpty()
+        || (one.known().serviceAccountName() != null) != (extendedStatus && !one.known().jobServiceAccount().isEmpty())).toList();
   }
 }

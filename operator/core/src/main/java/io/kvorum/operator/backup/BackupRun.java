@@ -84,7 +84,7 @@ final class BackupRun {
   private void pending() {
     pass.requeue = Pass.WATCHING;
     Instant created = Instant.parse(seen.backup().getMetadata().getCreationTimestamp());
-    if (Duration.between(created, at).compareTo(SEEN_BY_ALL) < 0) {
+    if (Duration.between(created, at).abs().compareTo(SEEN_BY_ALL) < 0) {
       pass.requeue = SEEN_BY_ALL;
       return;
     }
@@ -223,6 +223,9 @@ final class BackupRun {
     record(result);
     pass.condition(KvorumBackupStatus.COMPLETED, Condition.Status.TRUE, "Published", "");
     pass.event(EventReason.BACKUP_COMPLETED, "revision " + result.toRevision() + ", " + status.size() + ", of which " + Sizes.text(result.newBytes()) + " were new");
+    if (!result.hole().isEmpty()) {
+      pass.event(EventReason.BACKUP_DELTA_GAP, result.hole());
+    }
     if (!result.lockWarning().isEmpty()) {
       pass.event(EventReason.BACKUP_NOT_LOCKED, result.lockWarning());
     }
@@ -280,8 +283,7 @@ final class BackupRun {
   private void settled() {
     Confirmation confirmation = new Confirmation(pass);
     confirmation.distrustIfAdoptedUnchecked();
-    String answered = status.verification() == null ? "" : status.verification().request();
-    boolean asked = status.artefact() != null && !request().isEmpty() && !request().equals(answered);
+    boolean asked = isVerificationAsked(seen.backup(), status.build());
     Optional<String> refusal = confirmation.refusal();
     Optional<JobState> leftOver = seen.jobs().stream()
         .filter(job -> !job.name().equals(status.job()) && (job.phase() == JobState.Phase.SUCCEEDED || job.kind() == Kind.LIST && status.artefact() != null)).findFirst();
@@ -320,6 +322,11 @@ final class BackupRun {
     pass.condition(KvorumBackupStatus.COMPLETED, Condition.Status.FALSE, reason, message);
     pass.event(EventReason.BACKUP_FAILED, reason + ": " + message);
     pass.requeue = Pass.PROMPT;
+  }
+
+  static boolean isVerificationAsked(KvorumBackup backup, KvorumBackupStatus status) {
+    String request = backup.getMetadata().getAnnotations().getOrDefault(Names.VERIFY, "");
+    return status.artefact() != null && !request.isEmpty() && (status.verification() == null || !request.equals(status.verification().request()));
   }
 
   private String request() {

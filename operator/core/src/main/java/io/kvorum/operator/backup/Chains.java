@@ -1,6 +1,7 @@
 package io.kvorum.operator.backup;
 
 import io.kvorum.client.retention.ChainRetention;
+import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.BackupSpec.Destination;
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumBackup;
@@ -11,18 +12,22 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** How artefacts build on each other: a full one, and deltas each of which needs the one before. Made of all backups of a namespace at one moment. */
 public final class Chains {
   /** By the end of the run, then by the last revision, then by name; runs without an end come last. */
   public static final Comparator<KvorumBackup> BY_AGE =
-      Comparator.comparing((KvorumBackup backup) -> backup.known().completedAt().isEmpty() ? "~" : backup.known().completedAt())
+      Comparator.comparing(Chains::end)
           .thenComparing(Chains::revision).thenComparing(backup -> backup.getMetadata().getName());
 
   /** Where an artefact is: in one repository, under one key. */
@@ -33,15 +38,71 @@ public final class Chains {
   private final Map<Place, List<KvorumBackup>> byPrevious = new HashMap<>();
 
   public Chains(List<KvorumBackup> all) {
-    this.withArtefact = all.stream().filter(backup -> backup.known().artefact() != null && backup.known().destination() != null)
-        .filter(backup -> !Provenance.isRefuted(backup.known())).sorted(BY_AGE).toList();
+    this.withArtefact = inLogOrder(all.stream().filter(backup -> backup.known().artefact() != null && backup.known().destination() != null)
+        .filter(backup -> !Provenance.isRefuted(backup.known())).sorted(BY_AGE).toList());
+    withArtefact.forEach(backup -> byPlace.putIfAbsent(place(backup, backup.known().artefact().id()), backup));
+    withArtefact.forEach(backup -> RecordedDeltas.of(backup).links().forEach(id -> byPlace.putIfAbsent(place(backup, id), backup)));
     for (KvorumBackup backup : withArtefact) {
-      Artefact artefact = backup.known().artefact();
-      byPlace.putIfAbsent(place(backup, artefact.id()), backup);
-      if (!artefact.previous().isEmpty()) {
-        byPrevious.computeIfAbsent(place(backup, artefact.previous()), place -> new ArrayList<>()).add(backup);
+      previous(backup).ifPresent(base -> byPrevious.computeIfAbsent(place(base, base.known().artefact().id()), _ -> new ArrayList<>()).add(backup));
+    }
+  }
+
+  /**
+   * Reorders the backups of each history among themselves by their revisions, whatever the clocks said. The cluster's UID is a part of the history, because
+   * restored volumes keep the cluster id and return to an earlier revision.
+   */
+  public static List<KvorumBackup> inLogOrder(List<KvorumBackup> byTime) {
+    Function<KvorumBackup, List<String>> history = backup -> backup.known().artefact() == null || backup.known().clusterUID().isEmpty()
+        ? List.of(backup.getMetadata().getName()) : List.of(backup.known().clusterUID(), backup.known().artefact().clusterID());
+    Map<List<String>, Deque<KvorumBackup>> histories =
+        byTime.stream().sorted(Comparator.comparingLong(Chains::revision)).collect(Collectors.groupingBy(history, Collectors.toCollection(ArrayDeque::new)));
+    return byTime.stream().map(backup -> histories.get(history.apply(backup)).remove()).toList();
+  }
+
+  /** Returns the backups with an artefact, oldest first. */
+  List<KvorumBackup> all() {
+    return withArtefact;
+  }
+
+  /** Returns the backups with the same repository, key and cluster id, oldest first. */
+  List<KvorumBackup> sameData(KvorumBackup backup) {
+    Place wanted = place(backup, backup.known().artefact().clusterID());
+    return withArtefact.stream().filter(one -> place(one, one.known().artefact().clusterID()).equals(wanted)).toList();
+  }
+
+  /** Returns these backups and what builds on them, each once, and stops at those that fail the test. */
+  List<KvorumBackup> descendants(List<KvorumBackup> from, Predicate<KvorumBackup> test) {
+    Map<String, KvorumBackup> found = new LinkedHashMap<>();
+    for (Deque<KvorumBackup> open = new ArrayDeque<>(from); !open.isEmpty(); ) {
+      KvorumBackup backup = open.remove();
+      if (test.test(backup) && found.putIfAbsent(backup.getMetadata().getName(), backup) == null) {
+        open.addAll(dependents(backup));
       }
     }
+    return List.copyOf(found.values());
+  }
+
+  /** Returns the ids that these backups build on. */
+  public static Set<String> builtOn(List<KvorumBackup> backups) {
+    return backups.stream().map(backup -> backup.known().artefact()).filter(Objects::nonNull).map(Artefact::previous).collect(Collectors.toSet());
+  }
+
+  /** Returns a test for the backups whose {@link #upTo} is not empty. */
+  Predicate<KvorumBackup> complete() {
+    return among(descendants(withArtefact.stream().filter(backup -> backup.known().artefact().previous().isEmpty()).toList(), Chains::usable));
+  }
+
+  /** Returns a test for the names of these backups. */
+  public static Predicate<KvorumBackup> among(List<KvorumBackup> backups) {
+    Set<String> names = backups.stream().map(backup -> backup.getMetadata().getName()).collect(Collectors.toSet());
+    return backup -> names.contains(backup.getMetadata().getName());
+  }
+
+  /** A run cannot end before the API server has created it, so such a time is that of a wrong clock. */
+  private static String end(KvorumBackup backup) {
+    String completed = backup.known().completedAt();
+    String created = Api.orEmpty(backup.getMetadata().getCreationTimestamp());
+    return completed.isEmpty() ? "~" : completed.compareTo(created) < 0 && !backup.known().clusterUID().isEmpty() ? created : completed;
   }
 
   private static Place place(KvorumBackup backup, String id) {
@@ -63,7 +124,7 @@ public final class Chains {
     return Optional.ofNullable(backup.known().destination()).map(Destination::pvc).map(pvc -> pvc.claimName());
   }
 
-  /** The backup that this one builds on; empty for a full one, and when its object is gone. */
+  /** The backup that this one builds on, or that has recorded it; empty for a full one, and when its object is gone. */
   public Optional<KvorumBackup> previous(KvorumBackup backup) {
     Artefact artefact = backup.known().artefact();
     return artefact == null || artefact.previous().isEmpty() ? Optional.empty() : Optional.ofNullable(byPlace.get(place(backup, artefact.previous())));
@@ -84,29 +145,22 @@ public final class Chains {
     return List.of();
   }
 
-  /** Returns whether it is usable and builds on nothing that is damaged or loses its data. A base whose KvorumBackup is gone has kept its data. */
-  public boolean isRestorable(KvorumBackup backup) {
-    return usable(backup) && !inChain(backup, link -> !link.known().usable() || Removal.deletesData(link.known(), Condition.Status.TRUE));
+  /** Returns a test for usable backups that build on nothing that is damaged or loses its data. A base whose KvorumBackup is gone has kept its data. */
+  public Predicate<KvorumBackup> restorable() {
+    return inChain(link -> !link.known().usable() || Removal.deletesData(link.known(), Condition.Status.TRUE)).negate().and(Chains::usable);
   }
 
-  /** The test holds for it or for a backup that it builds on. */
-  boolean inChain(KvorumBackup backup, Predicate<KvorumBackup> test) {
-    Set<String> seen = new HashSet<>();
-    Optional<KvorumBackup> link = Optional.of(backup);
-    while (link.isPresent() && seen.add(link.get().getMetadata().getName())) {
-      if (test.test(link.get())) {
-        return true;
-      }
-      link = previous(link.get());
-    }
-    return false;
+  /** Extends the test to the backups that build on one that passes it. */
+  Predicate<KvorumBackup> inChain(Predicate<KvorumBackup> test) {
+    return test.or(among(descendants(withArtefact.stream().filter(test).toList(), _ -> true)));
   }
 
   /** Returns the bytes that a restore of this backup reads, as far as the KvorumBackups of its chain still exist. */
   public long restoredBytes(KvorumBackup backup) {
     List<KvorumBackup> chain = groups().stream().filter(group -> group.stream().anyMatch(one -> one.getMetadata().getName().equals(backup.getMetadata().getName())))
         .findFirst().orElse(List.of());
-    return chain.stream().filter(one -> revision(one) <= revision(backup)).mapToLong(one -> one.known().artefact().sizeBytes()).sum();
+    return chain.stream().filter(one -> revision(one) <= revision(backup))
+        .mapToLong(one -> one.known().artefact().sizeBytes() + (revision(one) < revision(backup) ? RecordedDeltas.of(one).bytes() : 0)).sum();
   }
 
   /** Those that build directly on this one, those that are being deleted too. */

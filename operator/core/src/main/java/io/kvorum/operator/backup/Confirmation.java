@@ -3,6 +3,7 @@ package io.kvorum.operator.backup;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupSpec.Type;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.desired.BackupJob.Kind;
@@ -34,8 +35,9 @@ final class Confirmation {
   /** The reason of the condition Verified if only the annotation tells of a verification. */
   static final String VERIFIED_BEFORE = "VerifiedBeforeRestore";
 
+  private static final String NOT_CHECKED = "NotChecked";
   private static final Duration RETRY_MIN = Duration.ofMinutes(1);
-  private static final Duration RETRY_MAX = Duration.ofDays(1);
+  static final Duration RETRY_MAX = Duration.ofDays(1);
   private static final Duration WAITING = Duration.ofMinutes(2);
 
   /** These conditions only make the operator more careful, if they are false. */
@@ -82,10 +84,7 @@ final class Confirmation {
    */
   void distrustIfAdoptedUnchecked() {
     KvorumBackupStatus known = pass.status.build();
-    if (known.artefact() == null
-        || known.condition(KvorumBackupStatus.CONFIRMED).isPresent()
-        || (known.artefact().id().startsWith(pass.idPrefix())
-            && !Provenance.isFromFuture(known, pass.at))) {
+    if (!isUnchecked(pass.seen.backup(), pass.at)) {
       return;
     }
     boolean verifiedHere =
@@ -100,6 +99,15 @@ final class Confirmation {
     }
   }
 
+  /** If the API server's time is in the future too, it is the operator's clock that is wrong. */
+  static boolean isUnchecked(KvorumBackup backup, Instant at) {
+    KvorumBackupStatus known = backup.known();
+    return known.artefact() != null
+        && known.condition(KvorumBackupStatus.CONFIRMED).isEmpty()
+        && (!known.artefact().id().startsWith(Pass.idPrefix(backup))
+            || (Provenance.isFromFuture(known, at) && !Provenance.created(backup).isAfter(at)));
+  }
+
   private void markUnchecked() {
     pass.status.clusterUID("");
     if (pass.status.artefact() == null) {
@@ -110,7 +118,7 @@ final class Confirmation {
           "NoData",
           "only the annotation reports this failure");
     } else {
-      conclude(Condition.Status.UNKNOWN, "NotChecked", "the repository has not been listed yet");
+      conclude(Condition.Status.UNKNOWN, NOT_CHECKED, "the repository has not been listed yet");
     }
   }
 
@@ -140,7 +148,12 @@ final class Confirmation {
     }
   }
 
-  private static boolean isOpen(KvorumBackupStatus status) {
+  static boolean awaitsListing(KvorumBackup backup) {
+    Optional<Condition> answer = backup.known().condition(KvorumBackupStatus.CONFIRMED);
+    return answer.filter(one -> one.reason().equals(NOT_CHECKED)).isPresent();
+  }
+
+  static boolean isOpen(KvorumBackupStatus status) {
     return status.artefact() != null
         && status
             .condition(KvorumBackupStatus.CONFIRMED)
@@ -187,7 +200,12 @@ final class Confirmation {
     }
     List<BackupAction.WriteStatuses.Update> updates = new ArrayList<>();
     for (KvorumBackup sibling : siblings()) {
-      if (sibling.known().job().isEmpty()) {
+      // The Job may not have been asked for this delta, which then gets a listing of its own.
+      boolean omitted =
+          listing.filter(RepositoryListing::omitsDeltas).isPresent()
+              && sibling.known().type() == Type.DELTA
+              && !stored.containsKey(sibling.known().artefact().id());
+      if (sibling.known().job().isEmpty() && !omitted) {
         Pass other = new Pass(pass.seen.about(sibling), sibling.known());
         new Confirmation(other).record(stored, doubt);
         updates.add(new BackupAction.WriteStatuses.Update(sibling, other.finish().status()));

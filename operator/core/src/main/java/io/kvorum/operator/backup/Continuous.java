@@ -24,8 +24,14 @@ public final class Continuous {
   private static final Duration SHORTEST = Duration.ofSeconds(10);
   private static final Duration LONGEST = Duration.ofHours(1);
   private static final int DOUBLINGS = 10;
+  private static final String INFIX = "-delta-";
 
   private Continuous() {}
+
+  /** Returns the beginning of the names and ids of the continuous deltas of this backup's cluster. */
+  static String prefix(KvorumBackup backup) {
+    return backup.getSpec().clusterRef() + INFIX;
+  }
 
   /** @param backups those of the cluster, oldest first; the run that is due, empty when none is */
   public static Optional<BackupAction.CreateBackup> due(Instant at, KvorumCluster cluster, List<KvorumBackup> backups) {
@@ -50,6 +56,6 @@ public final class Continuous {
     String name = cluster.getMetadata().getName();
     KvorumBackupSpec wanted = new KvorumBackupSpec(name, Type.DELTA, null, null, false, DeletionPolicy.DELETE);
     return Optional.of(new BackupAction.CreateBackup(
-        name + "-delta-" + MOMENT.format(at), wanted, Map.of(Names.CLUSTER, name, Names.CONTINUOUS, "true")));
+        name + INFIX + MOMENT.format(at), wanted, Map.of(Names.CLUSTER, name, Names.CONTINUOUS, "true")));
   }
 }

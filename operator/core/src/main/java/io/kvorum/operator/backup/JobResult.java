@@ -20,13 +20,14 @@ import java.util.Optional;
  * @param lockWarning why files of the backup may not be locked in a bucket that locks objects
  * @param deferred the backup is to be deleted, but the storage still locks it
  * @param timeWarning why a restore to a time may be incomplete
+ * @param hole which writes before a full backup no backup covers
  */
 @JsonIgnoreProperties(ignoreUnknown = true)
 public record JobResult(
     boolean ok, String command, String reason, String message, String id, String type, String uri, String sha256, long sizeBytes, long newBytes,
     long fromRevision, long toRevision, String clusterID, String version, long contentHash, long contentHashRevision, long contentHashCompactRevision,
     String previous, String previousSha256, String member, double seconds, long restoredRevision, boolean hashMatched, String toTime, String lockWarning,
-    boolean deferred, String timeWarning) {
+    boolean deferred, String timeWarning, String hole) {
   /** Reason: the chain cannot take a delta any more. */
   public static final String DELTA_GAP = "DeltaGap";
 
@@ -64,6 +65,7 @@ public record JobResult(
     toTime = text(toTime);
     lockWarning = text(lockWarning);
     timeWarning = text(timeWarning);
+    hole = text(hole);
   }
 
   private static String text(String given) {
@@ -81,7 +83,7 @@ public record JobResult(
 
   /** Returns the result for a Job whose pod was stopped from outside, so that its command left none. */
   public static JobResult evicted(String message) {
-    return new JobResult(false, "", "Evicted", message, "", "", "", "", 0, 0, 0, 0, "", "", 0, 0, 0, "", "", "", 0, 0, false, "", "", false, "");
+    return new JobResult(false, "", "Evicted", message, "", "", "", "", 0, 0, 0, 0, "", "", 0, 0, 0, "", "", "", 0, 0, false, "", "", false, "", "");
   }
 
   /** The time up to which the backup has all writes, as statuses show times; empty if the result has none. */

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
  * @param result what its command left as termination message; empty while it runs, and when nothing legible was left
  * @param message why its pod does not run, how far it is, or the end of its log; empty when there is nothing to say
  * @param lingers its command has ended, but an injected sidecar keeps its pod running
- * @param output of a Job that has listed a repository: all that it printed, or the end of that
+ * @param output of a Job that has listed a repository or deleted from it: all that it printed, or the end of that
  */
 public record JobState(String name, BackupJob.Kind kind, Phase phase, Optional<JobResult> result, String message, boolean lingers, String output) {
   /** A line in which a command says how far it is, such as {@code segments: 1.2 GB of 4.0 GB, 80.0 MB/s, 35 s left}. */

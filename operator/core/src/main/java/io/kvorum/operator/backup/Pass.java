@@ -3,6 +3,7 @@ package io.kvorum.operator.backup;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.BackupSpec;
 import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec.Type;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Artefact;
@@ -221,6 +222,9 @@ final class Pass {
         result.clusterID(), result.version(), result.contentHash(), result.contentHashRevision(), result.contentHashCompactRevision(), result.previous(),
         result.previousSha256()));
     status.size(Sizes.text(result.sizeBytes()));
+    if (!result.hole().isEmpty()) {
+      condition(KvorumBackupStatus.CONTIGUOUS, Condition.Status.FALSE, JobResult.DELTA_GAP, result.hole());
+    }
   }
 
   /** Deletes a Job whose result has been read, if a sidecar keeps its pod, and with it the repository's volume, in use. */
@@ -229,6 +233,23 @@ final class Pass {
       seen.jobs().stream().filter(job -> job.lingers() && !job.name().equals(status.job())).findFirst()
           .ifPresent(job -> act(new BackupAction.DeleteJob(job.name())));
     }
+  }
+
+  /** Finished backups have no timers, so the newest one reduces old deltas, and has those checked that a wrong clock has dated. */
+  void maintainOthers() {
+    List<KvorumBackup> own = seen.ofCluster();
+    if (action.isPresent() || DeltaReduction.newestFinished(own).filter(one -> one.getMetadata().getName().equals(name)).isEmpty()) {
+      return;
+    }
+    action = DeltaReduction.plan(new Chains(own)).stream().<BackupAction>map(step -> step).findFirst()
+        .or(() -> own.stream().filter(one -> !one.getMetadata().getName().equals(name) && one.known().phase().isFinal() && Confirmation.isUnchecked(one, at)).findFirst().map(this::distrust));
+    action.ifPresent(_ -> requeue = PROMPT);
+  }
+
+  private BackupAction distrust(KvorumBackup backup) {
+    Pass other = new Pass(seen.about(backup), backup.known());
+    new Confirmation(other).distrustIfAdoptedUnchecked();
+    return new BackupAction.WriteStatuses(List.of(new BackupAction.WriteStatuses.Update(backup, other.finish().status())));
   }
 
   void pause(JobState job) {
@@ -243,7 +264,9 @@ final class Pass {
   }
 
   boolean rested() {
-    Duration left = Api.time(status.retryAfter()).map(moment -> Duration.between(at, moment)).orElse(Duration.ZERO);
+    Duration left = Api.time(status.retryAfter()).map(moment -> Duration.between(at, moment))
+        .filter(time -> time.compareTo(status.attempts() > 0 ? STALLED : Confirmation.RETRY_MAX) <= 0) // A longer pause was set by a clock that was ahead.
+        .orElse(Duration.ZERO);
     requeue = left.isPositive() ? left : PROMPT;
     return !left.isPositive();
   }
@@ -259,13 +282,13 @@ final class Pass {
   /** Its name in the repository. Each object has its own, and so has the full backup in place of a delta. */
   String id() {
     boolean instead = seen.backup().getSpec().type() == Type.DELTA && status.type() == Type.FULL;
-    return idPrefix() + (instead ? "-full" : "");
+    return idPrefix(seen.backup()) + (instead ? "-full" : "");
   }
 
   /** Returns the beginning of the id of every backup that this very resource has taken. */
-  String idPrefix() {
-    String uid = seen.backup().getMetadata().getUid();
-    return name + "-" + uid.substring(0, Math.min(8, uid.length()));
+  static String idPrefix(KvorumBackup backup) {
+    String uid = backup.getMetadata().getUid();
+    return backup.getMetadata().getName() + "-" + uid.substring(0, Math.min(8, uid.length()));
   }
 
   /** A KvorumBackup of this name can have this {@link #id}. */
@@ -278,7 +301,7 @@ final class Pass {
   }
 
   Duration since(String moment) {
-    return Api.time(moment).map(then -> Duration.between(then, at)).orElse(Duration.ZERO);
+    return Api.time(moment).map(then -> Duration.between(then, at).abs()).orElse(Duration.ZERO);
   }
 
   void act(BackupAction next) {

@@ -6,6 +6,7 @@ import io.kvorum.operator.crd.KvorumOperation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /** Finds the restores that still have to read a backup. */
 public final class PendingRestores {
@@ -13,7 +14,7 @@ public final class PendingRestores {
 
   /** Returns their kinds and names. A restore whose cluster is deleted or absent does not count. */
   public static List<String> of(
-      String backup, List<KvorumCluster> clusters, List<KvorumOperation> operations) {
+      Predicate<String> backup, List<KvorumCluster> clusters, List<KvorumOperation> operations) {
     List<String> restores = new ArrayList<>();
     for (KvorumCluster cluster : clusters) {
       if (cluster.isMarkedForDeletion() || cluster.getSpec() == null) {
@@ -30,19 +31,29 @@ public final class PendingRestores {
     return restores;
   }
 
-  private static boolean startsFrom(KvorumCluster cluster, String backup) {
+  /** Returns whether the cluster's start, or one of its operations, names such a backup. */
+  public static boolean isNamed(
+      Predicate<String> backup, KvorumCluster cluster, List<KvorumOperation> operations) {
+    return !of(backup, List.of(cluster), operations).isEmpty()
+        || operations.stream()
+            .filter(one -> !one.known().phase().isFinal())
+            .map(one -> one.getSpec().verifyBackup())
+            .anyMatch(verify -> verify != null && backup.test(verify.backupRef()));
+  }
+
+  private static boolean startsFrom(KvorumCluster cluster, Predicate<String> backup) {
     return cluster.known().clusterID().isEmpty()
         && Optional.ofNullable(cluster.getSpec().bootstrap())
             .map(BootstrapSpec::recovery)
-            .filter(recovery -> recovery.backupRef().equals(backup))
+            .filter(recovery -> backup.test(recovery.backupRef()))
             .isPresent();
   }
 
-  private static boolean restoresFrom(KvorumOperation operation, String backup) {
+  private static boolean restoresFrom(KvorumOperation operation, Predicate<String> backup) {
     return (operation.getStatus() == null || !operation.getStatus().phase().isFinal())
         && Optional.ofNullable(operation.getSpec())
             .map(spec -> spec.restoreInPlace())
-            .filter(restore -> restore.backupRef().equals(backup))
+            .filter(restore -> backup.test(restore.backupRef()))
             .isPresent();
   }
 }

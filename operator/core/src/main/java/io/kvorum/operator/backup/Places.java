@@ -120,13 +120,13 @@ public final class Places {
     }
     SeedRestore.Format format = snapshot.skipHashCheck() ? SeedRestore.Format.UNCHECKED_ETCD_SNAPSHOT : SeedRestore.Format.ETCD_SNAPSHOT;
     return new Found(Optional.of(new SeedRestore(
-        new BackupStorage(place.get(), ""), location.group(4), Optional.empty(), Optional.empty(), snapshot.revisionBump(), snapshot.revisionBump() > 0, format)), "");
+        new BackupStorage(place.get(), ""), location.group(4), Optional.empty(), Optional.empty(), snapshot.revisionBump(), snapshot.revisionBump() > 0, format, "")), "");
   }
 
   /** What a member is made from that begins with this backup. */
   public static Found of(
       String name, Optional<Long> revision, Optional<String> time, List<KvorumBackup> backups, long revisionBump, boolean markCompacted) {
-    Optional<KvorumBackup> backup = backups.stream().filter(one -> one.getMetadata().getName().equals(name)).findFirst();
+    Optional<KvorumBackup> backup = DeltaIndex.find(name, backups);
     if (backup.isEmpty()) {
       return Found.problem("there is no KvorumBackup " + name);
     }
@@ -140,11 +140,20 @@ public final class Places {
     if (status.artefact() == null || status.destination() == null) {
       return Found.problem("KvorumBackup " + name + " is not completed yet");
     }
-    if (revision.isPresent() && revision.get() > status.artefact().toRevision()) {
-      return Found.problem("KvorumBackup " + name + " contains only revisions up to " + status.artefact().toRevision());
+    // Users no longer see the names of recorded deltas, so a backup with a target stands for all backups of its data, and the command finds the chain.
+    List<KvorumBackup> same = new Chains(backups).sameData(backup.get());
+    boolean recorded = same.stream().anyMatch(one -> RecordedDeltas.of(one).count() > 0);
+    long own = status.artefact().toRevision();
+    long end = same.stream().filter(_ -> recorded).mapToLong(one -> Math.max(Chains.revision(one), RecordedDeltas.of(one).revision())).reduce(own, Math::max);
+    if (revision.isPresent() && revision.get() > end) {
+      return Found.problem("KvorumBackup " + name + (end > own ? " and the later backups contain" : " contains") + " only revisions up to " + end);
     }
+    // The name of a delta still selects its chain for every target that it can have.
+    boolean full = status.artefact().previous().isEmpty();
+    boolean search = recorded && ((full && time.isPresent()) || revision.filter(one -> one > own || (full && one < status.artefact().fromRevision())).isPresent());
     BackupStorage storage = new BackupStorage(status.destination(), status.encryptionKeySecretRef());
-    return new Found(Optional.of(new SeedRestore(storage, status.artefact().id(), revision, time, revisionBump, markCompacted)), "");
+    return new Found(Optional.of(new SeedRestore(
+        storage, search ? "" : status.artefact().id(), revision, time, revisionBump, markCompacted, SeedRestore.Format.BACKUP, search ? status.artefact().clusterID() : "")), "");
   }
 
   private static Optional<Destination> place(String scheme, String bucket, String path, Optional<Destination> how) {

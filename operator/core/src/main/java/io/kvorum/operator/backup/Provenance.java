@@ -13,7 +13,10 @@ import java.time.Instant;
  */
 public final class Provenance {
   /** How far the clocks of members, the API server and the operator may differ. */
-  static final Duration CLOCK_SKEW = Duration.ofMinutes(5);
+  public static final Duration CLOCK_SKEW = Duration.ofMinutes(5);
+
+  /** No backup takes longer with all its attempts. */
+  private static final Duration RUN_MAX = Duration.ofDays(3);
 
   private Provenance() {}
 
@@ -37,6 +40,22 @@ public final class Provenance {
     return Api.time(status.startedAt())
         .or(() -> Api.time(status.completedAt()))
         .orElse(Instant.EPOCH);
+  }
+
+  /** Returns when the backup finished, for its age. */
+  static Instant finished(KvorumBackup backup) {
+    return plausible(backup, Api.time(backup.known().completedAt()).orElse(Instant.MAX));
+  }
+
+  /** Corrects a time of a wrong operator's clock with the API server's time of the creation. */
+  static Instant plausible(KvorumBackup backup, Instant time) {
+    Instant created = created(backup);
+    boolean wrong = time.isBefore(created.minus(CLOCK_SKEW)) || time.isAfter(created.plus(RUN_MAX));
+    return wrong && !isAdopted(backup.known()) ? created : time;
+  }
+
+  static Instant created(KvorumBackup backup) {
+    return Instant.parse(backup.getMetadata().getCreationTimestamp());
   }
 
   static boolean isConfirmed(KvorumBackup backup) {

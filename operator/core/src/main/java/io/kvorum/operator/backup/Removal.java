@@ -17,6 +17,10 @@ import java.util.Optional;
  */
 final class Removal {
   static final int ATTEMPTS = 10;
+
+  /** These take about two days. */
+  private static final int OUTAGE_ATTEMPTS = 180;
+
   private static final String DELETING = "Deleting";
 
   private final Pass pass;
@@ -35,7 +39,7 @@ final class Removal {
     // A run that was cut off may have published what nobody has read yet.
     boolean nothing = status.destination() == null || (status.artefact() == null && status.phase() != Phase.RUNNING);
     if (pass.seen.backup().getSpec().deletionPolicy() == DeletionPolicy.RETAIN || nothing) {
-      pass.act(new BackupAction.Release());
+      release();
       return;
     }
     // The condition is written before the reconciler deletes the marker that tells of the orphan deletion.
@@ -94,12 +98,15 @@ final class Removal {
   }
 
   private void afterwards(JobState job) {
-    boolean gone = job.result().map(result -> result.ok() || result.reason().equals(JobResult.NOT_FOUND)).orElse(false);
+    boolean gone = job.result().map(result -> result.ok() || result.reason().equals(JobResult.NOT_FOUND)).orElse(job.phase() == JobState.Phase.SUCCEEDED);
+    // Nobody looks after a chain that retention has given up, so its deletion outlasts an outage.
+    boolean patient = Retention.ours(pass.seen.backup()) && pass.seen.cluster().isPresent() && Pass.reason(job).equals("DestinationUnavailable");
     if (gone) {
-      boolean locked = job.result().orElseThrow().deferred();
+      // Kubernetes keeps only the end of the result for a long chain.
+      boolean locked = job.result().map(JobResult::deferred).orElse(job.output().contains("\"deferred\":true"));
       pass.event(EventReason.BACKUP_DELETED, locked ? "the storage still locks this backup; a later deletion in its repository removes the data" : "the stored data of this backup was deleted");
       pass.act(new BackupAction.Release());
-    } else if (pass.status.attempts() >= ATTEMPTS) {
+    } else if (pass.status.attempts() >= (patient ? OUTAGE_ATTEMPTS : ATTEMPTS)) {
       // The credentials may be gone as well.
       keep(Pass.message(job));
     } else {
@@ -108,7 +115,18 @@ final class Removal {
   }
 
   private void keep(String why) {
-    pass.event(EventReason.BACKUP_ARTEFACT_KEPT, "the stored data at " + Places.uri(pass.status.destination(), pass.artefactId()) + " is kept: " + why);
-    pass.act(new BackupAction.Release());
+    if (release()) {
+      pass.event(EventReason.BACKUP_ARTEFACT_KEPT, "the stored data at " + Places.uri(pass.status.destination(), pass.artefactId()) + " is kept: " + why);
+    }
+  }
+
+  /** Releases an object whose data stays. Returns false if that data must first be protected from the deletion of its chain. */
+  private boolean release() {
+    boolean recorded = pass.seen.backups().stream().anyMatch(one -> RecordedDeltas.of(one).mayContain(pass.name));
+    Optional<KvorumBackup> base = new Chains(pass.seen.backups()).previous(pass.seen.backup())
+        .filter(one -> !recorded && !pass.seen.namespaceEnds() && Retention.ours(one) && !one.getMetadata().getAnnotations().containsKey(JobScope.KEEP_DEPENDENTS));
+    pass.act(base.<BackupAction>map(BackupAction.KeepDependents::new).orElseGet(BackupAction.Release::new));
+    pass.requeue = Pass.PROMPT;
+    return base.isEmpty();
   }
 }

@@ -13,8 +13,11 @@ import java.util.regex.Pattern;
  *     repository by itself
  * @param complete false if only the end of the output could be read
  */
-record RepositoryListing(List<JobResult> backups, boolean guardsRepository, boolean complete) {
-  static final RepositoryListing EMPTY = new RepositoryListing(List.of(), false, true);
+record RepositoryListing(
+    List<JobResult> backups, boolean guardsRepository, boolean complete, boolean omitsDeltas) {
+  static final RepositoryListing EMPTY = new RepositoryListing(List.of(), false, true, false);
+
+  private static final Pattern OMITTED = Pattern.compile("\"omittedDeltas\":[1-9]");
 
   /** One backup: a JSON object without nested objects. */
   private static final Pattern ENTRY =
@@ -47,6 +50,7 @@ record RepositoryListing(List<JobResult> backups, boolean guardsRepository, bool
             new RepositoryListing(
                 backups,
                 output.contains("\"guardsRepository\":true"),
-                output.startsWith("{\"ok\":true")));
+                output.startsWith("{\"ok\":true"),
+                OMITTED.matcher(output).find()));
   }
 }

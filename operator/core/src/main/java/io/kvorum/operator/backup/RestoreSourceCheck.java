@@ -27,9 +27,7 @@ public final class RestoreSourceCheck {
     if (backupRef.isEmpty()) {
       return Optional.of("name a KvorumBackup in recovery.backupRef instead of a location" + RULE);
     }
-    return backups.stream()
-        .filter(backup -> backup.getMetadata().getName().equals(backupRef))
-        .findFirst()
+    return DeltaIndex.find(backupRef, backups)
         .flatMap(backup -> doubt(cluster, backup))
         .map(doubt -> "KvorumBackup " + backupRef + doubt + RULE);
   }

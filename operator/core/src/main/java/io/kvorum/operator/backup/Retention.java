@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -29,7 +30,7 @@ import java.util.stream.Stream;
  *
  * <ol>
  *   <li>A run of a schedule is kept while its {@code keepLast} or its {@code keepFor} names it; what a user asked for, and what another cluster's data is in, always.
- *   <li>What is taken by itself, and what was found wanting, is kept as long as any older run of a schedule is; without a schedule its two newest chains are
+ *   <li>What is taken by itself, and what was found wanting, is kept as long as any older run of a schedule is, or {@code keepFor} reaches it; without a schedule its two newest chains are
  *       kept.
  *   <li>{@link ChainRetention} keeps whole chains, and the newest ones of each cluster id. A chain of which something is under way is kept too.
  *   <li>Backups of another cluster ({@link BackupOwnership}) are kept and do not count. All are kept until this KvorumCluster object has taken a backup itself,
@@ -52,6 +53,10 @@ public final class Retention {
   private static final Duration MISSING = Duration.ofDays(1);
 
   private final Instant at;
+
+  /** Ages count up to the API server's time of the newest backup, so that an operator's clock that is ahead deletes nothing early. */
+  private final Instant provenTime;
+
   private final Optional<KvorumCluster> cluster;
   private final List<KvorumBackup> refuted;
   private final List<KvorumBackup> backups;
@@ -68,7 +73,8 @@ public final class Retention {
   public Retention(Instant at, String cluster, Optional<KvorumCluster> object, List<KvorumBackup> all, List<KvorumBackupSchedule> schedules) {
     this.at = at;
     this.cluster = object;
-    List<KvorumBackup> named = all.stream().filter(backup -> backup.getSpec().clusterRef().equals(cluster)).sorted(Chains.BY_AGE).toList();
+    List<KvorumBackup> named = Chains.inLogOrder(all.stream().filter(backup -> backup.getSpec().clusterRef().equals(cluster)).sorted(Chains.BY_AGE).toList());
+    this.provenTime = named.stream().map(backup -> Provenance.created(backup).plus(Provenance.CLOCK_SKEW)).max(Instant::compareTo).filter(at::isAfter).orElse(at);
     this.refuted = named.stream().filter(backup -> Provenance.isRefuted(backup.known())).toList();
     this.backups = named.stream().filter(backup -> !Provenance.isRefuted(backup.known()) && !Provenance.isFromFuture(backup.known(), at)).toList();
     this.chains = new Chains(backups);
@@ -97,9 +103,11 @@ public final class Retention {
       return List.of();
     }
     Set<String> kept = kept();
+    // Afterwards, one Job deletes such a chain.
+    DeltaReduction.plan(chains).forEach(step -> kept.add(name(step.base())));
     List<KvorumBackup> gone = new ArrayList<>(ChainRetention.deletable(
         chains.groups(),
-        backups.stream().filter(backup -> !chains.upTo(backup).isEmpty()).toList(),
+        backups.stream().filter(chains.complete()).toList(),
         backup -> backup.known().artefact().clusterID(),
         List.of(Retention::verified, backup -> verified(backup) || verifiedBeforeRestore(backup)),
         backup -> kept.contains(name(backup)) || !backup.known().phase().isFinal()));
@@ -120,7 +128,7 @@ public final class Retention {
         && Api.time(answer.lastTransitionTime()).filter(since -> since.plus(MISSING).isBefore(at)).isPresent();
   }
 
-  private static boolean ours(KvorumBackup backup) {
+  static boolean ours(KvorumBackup backup) {
     return !schedule(backup).isEmpty() || continuous(backup);
   }
 
@@ -142,31 +150,34 @@ public final class Retention {
     }
     backups.stream().filter(prunable.negate()).forEach(backup -> kept.add(name(backup)));
     if (oldest.isPresent()) {
-      backups.stream().filter(backup -> continuous(backup) || !backup.known().usable())
-          .filter(backup -> Chains.BY_AGE.compare(backup, oldest.get()) >= 0).forEach(backup -> kept.add(name(backup)));
+      backups.stream().skip(backups.indexOf(oldest.get())).filter(backup -> continuous(backup) || !backup.known().usable()).forEach(backup -> kept.add(name(backup)));
+      // The chain that reaches into the retention covers its first hours.
+      Instant since = rules().flatMap(runs -> runs.policy().keepFor().stream()).map(provenTime::minus).reduce(Provenance.finished(oldest.get()), BinaryOperator.minBy(Instant::compareTo));
+      List<KvorumBackup> stored = chains.all();
+      for (int i = 0; i < stored.size(); i++) {
+        KvorumBackup backup = stored.get(i);
+        RecordedDeltas deltas = RecordedDeltas.of(backup);
+        // The next backup has closed the chain with a delta that has no object.
+        Instant closed = Provenance.finished(stored.get(Math.min(i + 1, stored.size() - 1)));
+        if ((continuous(backup) || deltas.count() > 0) && (closed.isAfter(since) || Instant.parse(deltas.until()).isAfter(since))) {
+          kept.add(name(backup));
+        }
+      }
     }
     // A run in another place is no reason to give up chains in this one.
     if (oldest.isEmpty() || rules().noneMatch(runs -> backups.stream().anyMatch(backup -> Chains.usable(backup) && runs.isInPlace(backup)))) {
-      List<List<KvorumBackup>> own = new Chains(backups.stream().filter(backup -> continuous(backup) && !chains.upTo(backup).isEmpty()).toList()).groups();
-      List<List<KvorumBackup>> newest = own.stream().sorted(Comparator.comparing(List::getLast, Chains.BY_AGE.reversed())).limit(CHAINS).toList();
+      List<List<KvorumBackup>> own = new Chains(backups.stream().filter(Retention::continuous).filter(chains.complete()).toList()).groups();
+      List<List<KvorumBackup>> newest = own.reversed().stream().limit(CHAINS).toList();
       newest.stream().flatMap(List::stream).forEach(backup -> kept.add(name(backup)));
       // Deltas whose full backup was orphaned can still be restored, so they stay until two newer chains exist.
-      backups.stream().filter(backup -> continuous(backup) && backup.known().usable() && !buildsOnFailure(backup))
-          .filter(backup -> newest.size() < CHAINS || Chains.BY_AGE.compare(backup, newest.getLast().getFirst()) >= 0).forEach(backup -> kept.add(name(backup)));
+      backups.stream().skip(newest.size() < CHAINS ? 0 : backups.indexOf(newest.getLast().getFirst()))
+          .filter(Retention::continuous).filter(chains.inChain(link -> !link.known().usable()).negate()).forEach(backup -> kept.add(name(backup)));
     }
     // Who deletes a backup by hand means what is built on it as well, unless a rule wants that.
-    backups.stream().filter(this::doomed).filter(backup -> continuous(backup) || backup.getMetadata().getDeletionTimestamp() != null)
+    backups.stream().filter(chains.inChain(link -> Removal.deletesData(link.known(), Condition.Status.TRUE)))
+        .filter(backup -> continuous(backup) || backup.getMetadata().getDeletionTimestamp() != null)
         .forEach(backup -> kept.remove(name(backup)));
     return kept;
-  }
-
-  /** It, or what it builds on, is being deleted together with its stored data. */
-  private boolean doomed(KvorumBackup backup) {
-    return chains.inChain(backup, link -> Removal.deletesData(link.known(), Condition.Status.TRUE));
-  }
-
-  private boolean buildsOnFailure(KvorumBackup backup) {
-    return chains.inChain(backup, link -> !link.known().usable());
   }
 
   private List<KvorumBackup> kept(KvorumBackupSchedule schedule) {
@@ -175,12 +186,8 @@ public final class Retention {
         backups.stream().filter(backup -> Chains.usable(backup) && prunable.test(backup) && schedule(backup).equals(schedule.getMetadata().getName())).toList();
     List<KvorumBackup> kept = new ArrayList<>(rules.last(runs));
     RetentionPolicy policy = rules.policy();
-    runs.stream().filter(run -> policy.coversAge(completed(run), at)).forEach(kept::add);
+    runs.stream().filter(run -> policy.coversAge(Provenance.finished(run), provenTime)).forEach(kept::add);
     return kept;
-  }
-
-  private static Instant completed(KvorumBackup backup) {
-    return Api.time(backup.known().completedAt()).orElse(Instant.MAX);
   }
 
   private static boolean verified(KvorumBackup backup) {

@@ -36,10 +36,11 @@ final class RunType {
     if (chain.isEmpty()) {
       return new Choice(Type.FULL, "there is no complete earlier backup of this cluster's data");
     }
-    if (chain.size() > LONGEST) {
-      return new Choice(Type.FULL, "the last full backup already has " + (chain.size() - 1) + " deltas");
+    int deltas = chain.size() - 1 + chain.stream().mapToInt(link -> RecordedDeltas.of(link).count()).sum();
+    if (deltas >= LONGEST) {
+      return new Choice(Type.FULL, "the last full backup already has " + deltas + " deltas");
     }
-    long bytes = chain.stream().skip(1).mapToLong(link -> link.known().artefact().sizeBytes()).sum();
+    long bytes = chain.stream().skip(1).mapToLong(link -> link.known().artefact().sizeBytes()).sum() + chain.stream().mapToLong(link -> RecordedDeltas.of(link).bytes()).sum();
     long limit = backup.map(BackupSpec::delta).map(BackupSpec.Delta::bytes).orElse(DEFAULT_BYTES);
     return bytes >= limit ? new Choice(Type.FULL, "the deltas since the last full backup already have " + bytes + " bytes") : new Choice(Type.DELTA, "");
   }

@@ -66,10 +66,12 @@ public final class SchedulePlanner {
       this.seen = seen;
       this.name = seen.schedule().getMetadata().getName();
       this.spec = seen.schedule().getSpec();
-      this.runs = seen.backups().stream()
-          .filter(backup -> backup.getSpec().clusterRef().equals(spec.clusterRef()) && Retention.schedule(backup).equals(name)).sorted(Chains.BY_AGE).toList();
+      this.runs = Chains.inLogOrder(seen.backups().stream()
+          .filter(backup -> backup.getSpec().clusterRef().equals(spec.clusterRef()) && Retention.schedule(backup).equals(name)).sorted(Chains.BY_AGE).toList());
       KvorumBackupScheduleStatus status = seen.schedule().known();
-      this.served = status.lastScheduleTime();
+      // A clock that was ahead must not suspend the schedule, and one that is behind must not repeat a run. The API server's times suit both.
+      this.served = !Provenance.isFuture(status.lastScheduleTime(), seen.at()) ? status.lastScheduleTime()
+          : runs.stream().map(Provenance::created).max(Instant::compareTo).map(Api::time).orElse("");
       this.missed = status.missedRuns();
       this.count = status.runs();
     }

@@ -81,13 +81,17 @@ final class ScheduledRuns {
       return runs;
     }
     List<KvorumBackup> newestFirst =
-        runs.stream().sorted(Comparator.comparing(Provenance::restorablePoint).reversed()).toList();
+        runs.stream().sorted(Comparator.comparing(ScheduledRuns::taken).reversed()).toList();
     List<KvorumBackup> kept = new ArrayList<>();
     runs.stream()
         .map(Place::of)
         .distinct()
         .forEach(where -> kept.addAll(last(newestFirst, where, cron)));
     return kept;
+  }
+
+  private static Instant taken(KvorumBackup run) {
+    return Provenance.plausible(run, Provenance.restorablePoint(run));
   }
 
   private int keepLast() {
@@ -104,7 +108,7 @@ final class ScheduledRuns {
         .last(
             newestFirst,
             here.or(this::isInPlace),
-            Provenance::restorablePoint,
+            ScheduledRuns::taken,
             taken -> cron.last(taken).orElse(Instant.MIN))
         .stream()
         .filter(here)

@@ -11,6 +11,7 @@ import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
+import io.kvorum.operator.desired.ServerOptions;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Optional;
@@ -32,7 +33,7 @@ public record StoredStatus(String namespace, String name, String uid, KvorumBack
   /** Reason of the condition Completed for a backup that was found by its name in a repository. */
   static final String FOUND = "FoundInRepository";
 
-  private static final ObjectMapper JSON =
+  static final ObjectMapper JSON =
       new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
 
   /** Returns the annotation that the backup should get, or nothing if it needs no new one. */
@@ -56,10 +57,15 @@ public record StoredStatus(String namespace, String name, String uid, KvorumBack
             metadata.getNamespace(), metadata.getName(), metadata.getUid(), copy.build());
     try {
       return Optional.of(JSON.writeValueAsString(stored))
-          .filter(text -> !text.equals(annotation(backup)));
+          .filter(text -> !digest(text).equals(digest(annotation(backup))));
     } catch (JsonProcessingException e) {
       throw new IllegalStateException(e);
     }
+  }
+
+  /** Returns what a cache needs of a finished backup's annotation. A digest is its own digest. */
+  public static String digest(String text) {
+    return text.startsWith("{") ? ServerOptions.sha256(text).substring(0, 16) : text;
   }
 
   /** Returns what the backup's annotation holds, or nothing if that is absent or unusable. */

@@ -75,6 +75,8 @@ public final class Turns {
   }
 
   private static boolean isRecent(String moment, Duration limit, Instant at) {
-    return Api.time(moment).map(then -> then.plus(limit).isAfter(at)).orElse(true);
+    return Api.time(moment)
+        .map(then -> Duration.between(then, at).abs().compareTo(limit) < 0)
+        .orElse(true);
   }
 }

@@ -98,7 +98,9 @@ public record Authority(Phase phase, KeyPairPem signer, Optional<KeyPairPem> oth
       Instant renewal = certificate.getNotAfter().toInstant().minus(LEAF_VALIDITY.dividedBy(3));
       boolean renewable = certificate.getNotAfter().before(signer.parsed().getNotAfter());
       boolean asked = certificate.getNotBefore().toInstant().plus(Issuer.EARLY).isBefore(leavesAfter.truncatedTo(ChronoUnit.SECONDS));
-      return !asked
+      // A clock that was ahead has issued it. A time before the CA or the last rotation shows instead that the present clock is wrong.
+      boolean notYetValid = now.isBefore(certificate.getNotBefore().toInstant()) && now.isAfter(signer.parsed().getNotBefore().toInstant()) && now.isAfter(leavesAfter);
+      return !asked && !notYetValid
           && (now.isBefore(renewal) || !renewable)
           && certificate.getSubjectX500Principal().getName().equals("CN=" + wanted.commonName())
           && names(certificate).equals(wanted.subjectAlternativeNames());

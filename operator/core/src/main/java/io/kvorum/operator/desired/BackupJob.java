@@ -94,6 +94,13 @@ public final class BackupJob {
         .endContainer().endSpec().endTemplate().endSpec().build();
   }
 
+  /** Adds variables, and for a deletion of a whole chain its option. */
+  public static Job withScope(Job job, Map<String, String> environment, boolean cascade) {
+    return job.edit().editSpec().editTemplate().editSpec().editFirstContainer().addAllToArgs(cascade ? List.of("--cascade") : List.of())
+        .addAllToEnv(environment.keySet().stream().sorted().map(name -> new EnvVar(name, environment.get(name), null)).toList())
+        .endContainer().endSpec().endTemplate().endSpec().build();
+  }
+
   /** Keeps the Job on the node where its backup PVC is in use. The scheduler lets the first such pod run anywhere, because it matches its own affinity. */
   public static Job besideOtherUsers(Job job, BackupStorage storage) {
     return job.edit().editSpec().editTemplate().editSpec().editOrNewAffinity().withNewPodAffinity()

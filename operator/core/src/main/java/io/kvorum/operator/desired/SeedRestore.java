@@ -13,8 +13,9 @@ import java.util.Optional;
  * @param time ISO 8601, replay ends before what came later; neither: everything that the backup has
  * @param revisionBump how far revisions jump
  * @param markCompacted watches from before the backup end with "compacted"
+ * @param clusterId limits the search for a backup without an id; empty for no limit
  */
-public record SeedRestore(BackupStorage storage, String id, Optional<Long> revision, Optional<String> time, long revisionBump, boolean markCompacted, Format format) {
+public record SeedRestore(BackupStorage storage, String id, Optional<Long> revision, Optional<String> time, long revisionBump, boolean markCompacted, Format format, String clusterId) {
 
   /** What the storage holds. */
   public enum Format {
@@ -26,12 +27,12 @@ public record SeedRestore(BackupStorage storage, String id, Optional<Long> revis
 
   /** From a backup. */
   public SeedRestore(BackupStorage storage, String id, Optional<Long> revision, Optional<String> time, long revisionBump, boolean markCompacted) {
-    this(storage, id, revision, time, revisionBump, markCompacted, Format.BACKUP);
+    this(storage, id, revision, time, revisionBump, markCompacted, Format.BACKUP, "");
   }
 
   /** The same, from the versions that the bucket had at that time; empty for the current ones. */
   public SeedRestore asOf(String moment) {
-    return new SeedRestore(new BackupStorage(storage.destination(), storage.encryptionKeySecretRef(), moment), id, revision, time, revisionBump, markCompacted, format);
+    return new SeedRestore(new BackupStorage(storage.destination(), storage.encryptionKeySecretRef(), moment), id, revision, time, revisionBump, markCompacted, format, clusterId);
   }
 
   /** The command that makes the data directory of this member; one that is complete already stays as it is. */
@@ -44,6 +45,9 @@ public record SeedRestore(BackupStorage storage, String id, Optional<Long> revis
     List<String> arguments = new ArrayList<>(List.of("restore"));
     arguments.addAll(storage.arguments());
     arguments.add(id.isEmpty() ? "--latest" : "--id=" + id);
+    if (!clusterId.isEmpty()) {
+      arguments.add("--cluster=" + clusterId);
+    }
     revision.ifPresent(one -> arguments.add("--revision=" + one));
     time.ifPresent(one -> arguments.add("--time=" + one));
     arguments.add("--data-dir=" + PodConfig.DATA_DIRECTORY);

@@ -44,8 +44,7 @@ public final class BackupFacts {
   }
 
   private static Stream<KvorumBackup> newestFirst(Situation situation, List<KvorumBackup> among) {
-    return among.reversed().stream().sorted(Comparator.comparing(Provenance::restorablePoint).reversed())
-        .filter(new Chains(situation.backups())::isRestorable);
+    return Chains.inLogOrder(among.stream().sorted(Comparator.comparing(Provenance::restorablePoint)).toList()).reversed().stream().filter(situation.restorableBackups());
   }
 
   private static Optional<String> lostClaim(Situation situation, KvorumBackup backup) {
@@ -98,7 +97,7 @@ public final class BackupFacts {
   public static Health health(Situation situation) {
     List<KvorumBackup> own = own(situation);
     Optional<KvorumBackup> newest = newest(situation, own);
-    String state = newest.map(BackupFacts::point).orElse("there is no restorable backup") + stalled(own);
+    String state = newest.map(BackupFacts::point).orElse("there is no restorable backup") + stalled(own) + hole(own);
     BackupSpec spec = situation.spec().backup();
     boolean wanted = (spec != null && spec.destination() != null) || !schedules(situation).isEmpty();
     Optional<KvorumBackup> last = own.reversed().stream().filter(backup -> !backup.known().completedAt().isEmpty()).findFirst();
@@ -132,6 +131,12 @@ public final class BackupFacts {
 
   private static String point(KvorumBackup backup) {
     return "the newest restorable point is " + Api.time(Provenance.restorablePoint(backup)) + ", in KvorumBackup " + backup.getMetadata().getName();
+  }
+
+  /** A hole before the oldest backup is outside the retention. */
+  private static String hole(List<KvorumBackup> own) {
+    return own.stream().filter(Chains::usable).skip(1).flatMap(backup -> backup.known().condition(KvorumBackupStatus.CONTIGUOUS).stream())
+        .map(hole -> "; " + hole.message()).reduce("", (_, newer) -> newer);
   }
 
   private static String stalled(List<KvorumBackup> own) {

@@ -29,7 +29,7 @@ public final class Draft {
   /** A pass is due this soon when nothing is. */
   public static final Duration IDLE = Duration.ofSeconds(15);
 
-  private static final Duration LONGEST_BACKOFF = Duration.ofHours(1);
+  static final Duration LONGEST_BACKOFF = Duration.ofHours(1);
 
   private final Instant at;
   private final List<KvorumOperation> all;

@@ -1,5 +1,6 @@
 package io.kvorum.operator.plan;
 
+import io.kvorum.operator.backup.Provenance;
 import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.crd.MaintenanceSpec;
 import io.kvorum.operator.crd.UpdateSpec.Window;
@@ -13,9 +14,9 @@ import java.util.Optional;
 public final class Schedules {
   private Schedules() {}
 
-  /** A run is due that nobody has served yet; several missed ones are one. A schedule that is wrong is never due. */
+  /** A run is due that nobody has served yet; several missed ones are one. A schedule that is wrong is never due. A run in the future had a wrong clock, and does not count. */
   public static boolean due(String schedule, String zone, Optional<Instant> served, Instant created, Instant at) {
-    return last(schedule, zone, at).filter(moment -> moment.isAfter(served.orElse(created))).isPresent();
+    return last(schedule, zone, at).filter(moment -> moment.isAfter(served.filter(time -> !time.isAfter(at.plus(Provenance.CLOCK_SKEW))).orElse(created))).isPresent();
   }
 
   private static Optional<Instant> last(String schedule, String zone, Instant at) {

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /** An observation seen as members and voters: what rungs, guards and procedures ask about. Derived once for a pass, never changed. */
 public final class Situation {
@@ -39,6 +40,7 @@ public final class Situation {
   private final List<MemberView> members;
   private final Optional<Leader> leader;
   private final List<KvorumBackup> backups;
+  private final Predicate<KvorumBackup> restorableBackups;
   private final boolean idle;
 
   public Situation(Observation observation) {
@@ -50,8 +52,9 @@ public final class Situation {
     this.idle = idle;
     this.members = view(observation);
     this.leader = agree();
-    this.backups = observation.backups().all().stream()
-        .filter(backup -> backup.getSpec().clusterRef().equals(observation.cluster().getMetadata().getName())).sorted(Chains.BY_AGE).toList();
+    this.backups = Chains.inLogOrder(observation.backups().all().stream()
+        .filter(backup -> backup.getSpec().clusterRef().equals(observation.cluster().getMetadata().getName())).sorted(Chains.BY_AGE).toList());
+    this.restorableBackups = new Chains(backups).restorable();
   }
 
   private static List<MemberView> view(Observation observation) {
@@ -206,6 +209,10 @@ public final class Situation {
     return backups;
   }
 
+  Predicate<KvorumBackup> restorableBackups() {
+    return restorableBackups;
+  }
+
   /** A backup that is not stuck reads from this member. */
   public boolean backupSource(MemberView member) {
     return backups.stream().anyMatch(backup -> Turns.isRunning(backup, at()) && backup.known().source().equals(member.name()));
@@ -259,9 +266,9 @@ public final class Situation {
     return Api.time(moment).map(then -> Duration.between(then, at())).orElse(Duration.ZERO);
   }
 
-  /** No failure holds new procedures back any more. */
+  /** No failure holds new procedures back any more. A longer wait than the longest backoff comes from a wrong clock. */
   public boolean mayBegin() {
-    return Api.time(status().memory().retryAfter()).map(moment -> !at().isBefore(moment)).orElse(true);
+    return Api.time(status().memory().retryAfter()).map(moment -> !at().isBefore(moment) || moment.isAfter(at().plus(Draft.LONGEST_BACKOFF))).orElse(true);
   }
 
   /** The election timeout that the specification sets, or the server's own. */

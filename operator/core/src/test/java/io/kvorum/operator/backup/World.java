@@ -175,6 +175,8 @@ final class World {
         }
       }
       case BackupAction.WriteStatuses statuses -> write(statuses);
+      case BackupAction.RecordDeltas step -> record(step, step.deltas().size());
+      case BackupAction.KeepDependents keep -> keep.base().getMetadata().getAnnotations().put(JobScope.KEEP_DEPENDENTS, backup);
       case BackupAction.Release release -> {
         backups.remove(backup);
         jobs.remove(backup);
@@ -187,6 +189,12 @@ final class World {
       }
       case BackupAction.DeleteBackup delete -> backups.get(delete.name()).getMetadata().setDeletionTimestamp(whole(now));
     }
+  }
+
+  /** The operator records the deltas, and dies after it has deleted so many objects. */
+  void record(BackupAction.RecordDeltas step, int deleted) {
+    step.base().getMetadata().getAnnotations().putAll(DeltaIndex.add(step.base(), step.deltas(), Chains.builtOn(List.copyOf(backups.values()))));
+    step.deltas().stream().limit(deleted).forEach(delta -> backups.remove(delta.getMetadata().getName()));
   }
 
   void delete(String backup) {

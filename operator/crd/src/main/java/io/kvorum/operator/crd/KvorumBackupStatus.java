@@ -92,6 +92,9 @@ public record KvorumBackupStatus(
    */
   public static final String CONFIRMED = "Confirmed";
 
+  /** Condition, only ever false: no backup covers some writes before this full backup. */
+  public static final String CONTIGUOUS = "Contiguous";
+
   /** Condition that repeats {@link #serviceAccountName} for release 0.5.0. */
   public static final String SERVICE_ACCOUNT = "ServiceAccount";
 

@@ -39,6 +39,11 @@ public abstract class KvorumResource<S, T> extends CustomResource<S, T> implemen
     return Stream.concat(ofSpec.values().stream(), ofStatus.values().stream()).toList();
   }
 
+  /** Returns whether the spec or the status has more than its record. */
+  public boolean hasUnknownParts() {
+    return !ofSpec.equals(UnknownFields.NONE) || !ofStatus.equals(UnknownFields.NONE);
+  }
+
   /** Sets a spec that the user has given as a whole, so that no unknown field remains. */
   public void replaceSpec(S whole) {
     spec = whole;

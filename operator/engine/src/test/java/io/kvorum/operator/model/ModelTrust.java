@@ -91,6 +91,12 @@ final class ModelTrust {
     keeper = new CertificateKeeper(api, api.issuer, DEFAULTS, world::now);
   }
 
+  /** The kubelets' timers do not follow a jump of the operator's clock. */
+  void syncMounts() {
+    members.values().forEach(member -> member.client.due = member.peer.due = Instant.EPOCH);
+    clients.values().forEach(client -> client.due = Instant.EPOCH);
+  }
+
   void connectClient(String secret) {
     clients.put(secret, new Mount(secret));
   }

@@ -108,6 +108,10 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
   final Map<String, NodeState> nodes = new TreeMap<>();
   final Map<String, KvorumOperation> operations = new TreeMap<>();
   final Map<String, KvorumBackup> backups = new TreeMap<>();
+
+  /** Present in the tests that run the real planners of backups. */
+  Optional<ModelBackupOperator> backupOperator = Optional.empty();
+
   final List<DataReport> data = new ArrayList<>();
   final List<PlannedEvent> events = new ArrayList<>();
 
@@ -269,7 +273,9 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
       }
     });
     store.tick();
-    ModelBackups.tick(this);
+    if (backupOperator.isEmpty()) {
+      ModelBackups.tick(this);
+    }
     down();
   }
 
@@ -285,7 +291,7 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
     List<KvorumOperation> open =
         operations.values().stream().filter(operation -> operation.getStatus() == null || !operation.getStatus().phase().isFinal()).toList();
     return new Observation(
-        now, cluster, List.copyOf(members.values()), podStates, claimStates, List.copyOf(nodes.values()), open, data, new Observation.Backups(List.copyOf(backups.values()), List.of()), StoreState.UNKNOWN,
+        now, cluster, List.copyOf(members.values()), podStates, claimStates, List.copyOf(nodes.values()), open, data, new Observation.Backups(List.copyOf(backups.values()), backupOperator.map(model -> model.schedule).stream().toList()), StoreState.UNKNOWN,
         new Observation.Facts(template, true, config, true, List.of(), Certificates.NONE, true, 0, false, List.of(), "", false, Optional.empty(),
             Optional.of("no RuntimeClass").filter(_ -> template.equals(rejectedTemplate))), inventory())
         .withPlacement(scheduler.map(ModelScheduler::observe).orElse(Placement.NONE));
@@ -576,6 +582,7 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
 
   @Override
   public void createBackup(BackupAction.CreateBackup wanted) {
+    backupOperator.ifPresent(model -> model.create(wanted));
     backups.computeIfAbsent(wanted.name(), name -> {
       KvorumBackup backup = new KvorumBackup();
       backup.setMetadata(new ObjectMetaBuilder().withName(name).withUid(name).withCreationTimestamp(now.toString()).withLabels(wanted.labels()).build());

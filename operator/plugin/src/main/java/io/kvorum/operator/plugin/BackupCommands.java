@@ -3,9 +3,12 @@ package io.kvorum.operator.plugin;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.backup.DeltaIndex;
+import io.kvorum.operator.backup.RecordedDeltas;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.BackupSpec;
 import io.kvorum.operator.crd.BootstrapSpec;
+import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec;
 import io.kvorum.operator.crd.KvorumBackupStatus;
@@ -21,6 +24,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** What the plugin does with backups: asks for one and follows it, lists them, and writes the cluster that one is restored into. */
 final class BackupCommands {
@@ -111,7 +116,13 @@ final class BackupCommands {
     return List.of(
         backup.getMetadata().getName(), StatusText.word(status.type() == null ? backup.getSpec().type() : status.type()), StatusText.word(status.phase()),
         status.artefact() == null ? "-" : Long.toString(status.artefact().toRevision()), either(status.size()), verified, either(status.completedAt()),
-        status.phase().isFinal() && status.phase() != Phase.FAILED ? "" : status.message());
+        status.phase().isFinal() && status.phase() != Phase.FAILED ? note(backup) : status.message());
+  }
+
+  private static String note(KvorumBackup backup) {
+    RecordedDeltas deltas = RecordedDeltas.of(backup);
+    return Stream.concat(Stream.of("deltas up to " + deltas.last()).filter(_ -> deltas.count() > 0), backup.known().condition(KvorumBackupStatus.CONTIGUOUS).map(Condition::message).stream())
+        .collect(Collectors.joining("; "));
   }
 
   private static String either(String text) {
@@ -120,7 +131,7 @@ final class BackupCommands {
 
   /** The backup to restore; what cannot be restored is refused with the reason. */
   KvorumBackup restorable(String cluster, String name) {
-    KvorumBackup backup = objects.backup(name).orElseThrow(() -> new PluginException("there is no backup " + name));
+    KvorumBackup backup = objects.backup(name).or(() -> DeltaIndex.recorded(name, objects.backups(cluster))).orElseThrow(() -> new PluginException("there is no backup " + name));
     if (!backup.getSpec().clusterRef().equals(cluster)) {
       throw new PluginException("backup " + name + " belongs to cluster " + backup.getSpec().clusterRef());
     }

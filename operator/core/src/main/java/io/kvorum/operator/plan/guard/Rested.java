@@ -1,6 +1,8 @@
 package io.kvorum.operator.plan.guard;
 
 import io.kvorum.operator.plan.Guard;
+import io.kvorum.operator.plan.Guard.Blocked;
+import io.kvorum.operator.plan.Guard.Disruption;
 import io.kvorum.operator.plan.GuardId;
 import io.kvorum.operator.plan.Situation;
 import java.time.Duration;
@@ -12,7 +14,7 @@ public final class Rested implements Guard {
   public Optional<Blocked> check(Situation situation, Disruption disruption) {
     String last = situation.status().memory().lastDisruption();
     Duration pause = Duration.ofSeconds(situation.spec().update().minReadySeconds());
-    return last.isEmpty() || situation.since(last).compareTo(pause) >= 0
+    return last.isEmpty() || situation.since(last).abs().compareTo(pause) >= 0
         ? Optional.empty() : Optional.of(new Blocked(GuardId.MIN_READY_SECONDS, "the last change ended less than " + pause.toSeconds() + " s ago"));
   }
 }

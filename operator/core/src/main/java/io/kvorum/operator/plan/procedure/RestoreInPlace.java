@@ -1,6 +1,7 @@
 package io.kvorum.operator.plan.procedure;
 
 import io.kvorum.operator.backup.Chains;
+import io.kvorum.operator.backup.DeltaIndex;
 import io.kvorum.operator.backup.Places;
 import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.CurrentAction.Type;
@@ -80,7 +81,7 @@ public final class RestoreInPlace implements Procedure {
 
   private static Places.Found find(Situation situation, KvorumOperationSpec.RestoreInPlace wish, long seen) {
     List<KvorumBackup> all = situation.observation().backups().all();
-    long end = all.stream().filter(backup -> backup.getMetadata().getName().equals(wish.backupRef())).mapToLong(Chains::revision).findFirst().orElse(0);
+    long end = DeltaIndex.find(wish.backupRef(), all).map(Chains::revision).orElse(0L);
     long target = wish.revision() == null ? end : wish.revision();
     long bump = REVISION_BUMP + Math.max(0, seen - target);
     return Places.of(wish.backupRef(), Optional.ofNullable(wish.revision()), Optional.empty(), all, bump, true);

@@ -1,5 +1,6 @@
 package io.kvorum.operator.plan.rung;
 
+import io.kvorum.operator.backup.Provenance;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.HashComparison;
@@ -83,8 +84,10 @@ public final class DataComparison implements Rung {
 
   private static Instant due(Situation situation, Draft draft) {
     Instant created = Instant.parse(situation.cluster().getMetadata().getCreationTimestamp());
-    Instant recorded = Api.time(draft.memory().lastComparison()).orElse(created);
-    Instant last = situation.observation().store().comparison().map(HashComparison::at).filter(recorded::isBefore).orElse(recorded);
+    // A time from a clock that was ahead postpones nothing.
+    Instant future = situation.at().plus(Provenance.CLOCK_SKEW);
+    Instant recorded = Api.time(draft.memory().lastComparison()).filter(future::isAfter).orElse(created);
+    Instant last = situation.observation().store().comparison().map(HashComparison::at).filter(future::isAfter).filter(recorded::isBefore).orElse(recorded);
     long largest = situation.voters().stream().flatMap(voter -> voter.answer().stream()).mapToLong(MemberAnswer::databaseBytes).max().orElse(0);
     Duration bySize = Duration.ofSeconds(largest / BYTES_PER_SECOND);
     Duration quiet = bySize.compareTo(EVERY) > 0 ? bySize : EVERY;

@@ -1,5 +1,6 @@
 package io.kvorum.operator.plan.rung;
 
+import io.kvorum.operator.backup.DeltaIndex;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Verification;
@@ -11,6 +12,7 @@ import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Situation;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -35,7 +37,9 @@ public final class Verifications implements Rung {
     String name = operation.getSpec().verifyBackup().backupRef();
     String request = operation.getMetadata().getName();
     draft.requeue(Draft.PROMPT);
-    Optional<KvorumBackup> backup = situation.observation().backups().all().stream().filter(one -> one.getMetadata().getName().equals(name)).findFirst();
+    List<KvorumBackup> all = situation.observation().backups().all();
+    // A recorded delta gets its object back, at first without a status.
+    Optional<KvorumBackup> backup = DeltaIndex.find(name, all).map(one -> one.known().artefact() == null ? DeltaIndex.recorded(name, all).orElse(one) : one);
     Phase phase = Operations.phase(operation);
     if (backup.isEmpty() || backup.get().known().artefact() == null) {
       String why = backup.isEmpty() ? "there is no KvorumBackup " + name : "KvorumBackup " + name + " has no stored data to verify";

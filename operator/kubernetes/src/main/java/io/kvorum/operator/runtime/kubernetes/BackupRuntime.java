@@ -11,9 +11,12 @@ import io.fabric8.kubernetes.client.RequestConfig;
 import io.fabric8.kubernetes.client.RequestConfigBuilder;
 import io.kvorum.operator.backup.BackupAction;
 import io.kvorum.operator.backup.BackupObservation;
+import io.kvorum.operator.backup.BackupPlanner;
 import io.kvorum.operator.backup.Chains;
+import io.kvorum.operator.backup.JobScope;
 import io.kvorum.operator.backup.JobState;
 import io.kvorum.operator.backup.PendingRestores;
+import io.kvorum.operator.backup.RecordedDeltas;
 import io.kvorum.operator.backup.ScheduleObservation;
 import io.kvorum.operator.backup.StoredStatus;
 import io.kvorum.operator.crd.Api;
@@ -85,7 +88,7 @@ public final class BackupRuntime {
     boolean deleting = backup.getMetadata().getDeletionTimestamp() != null;
     List<Job> found = jobs(backup, deleting);
     List<JobState> jobs = found.stream().filter(job -> Owners.isOwner(backup, job) && JobStates.isAttempt(backup.getMetadata().getName(), job)).map(this::state).toList();
-    Optional<KvorumCluster> cluster = cluster(namespace, backup.getSpec().clusterRef());
+    Optional<KvorumCluster> cluster = isSettled(backup) ? cachedCluster(namespace, backup.getSpec().clusterRef()) : cluster(namespace, backup.getSpec().clusterRef());
     List<String> stray =
         found.stream().filter(job -> isStray(backup, job) || waitsWithOldSpec(job, jobs, cluster)).map(job -> job.getMetadata().getName()).toList();
     return new BackupObservation(
@@ -93,11 +96,16 @@ public final class BackupRuntime {
         stray, deleting && markers.isOrphaned(backup), deleting ? restores(backup) : List.of());
   }
 
+  /** See {@link BackupPlanner#isSettled}. */
+  public boolean isSettled(KvorumBackup backup) {
+    return BackupPlanner.isSettled(backup, clock.instant());
+  }
+
   /** Reads from the API server, because a cache could miss a restore that was requested just before the deletion. */
   private List<String> restores(KvorumBackup backup) {
     String namespace = backup.getMetadata().getNamespace();
     return PendingRestores.of(
-        backup.getMetadata().getName(),
+        name -> name.equals(backup.getMetadata().getName()) || RecordedDeltas.of(backup).mayContain(name),
         client.resources(KvorumCluster.class).inNamespace(namespace).list().getItems(),
         client.resources(KvorumOperation.class).inNamespace(namespace).list().getItems());
   }
@@ -125,7 +133,7 @@ public final class BackupRuntime {
   public ScheduleObservation observe(KvorumBackupSchedule schedule) {
     String namespace = schedule.getMetadata().getNamespace();
     return new ScheduleObservation(
-        clock.instant(), schedule, cluster(namespace, schedule.getSpec().clusterRef()), caches.backups(namespace), caches.schedules(namespace));
+        clock.instant(), schedule, cachedCluster(namespace, schedule.getSpec().clusterRef()), caches.backups(namespace), caches.schedules(namespace));
   }
 
   /** While something is under way a Job that was made a moment ago must be seen; of all the others it is enough to see them some time. */
@@ -196,6 +204,10 @@ public final class BackupRuntime {
         .map(cluster -> RevisionRecord.forClients(cluster, defaults).cluster());
   }
 
+  private Optional<KvorumCluster> cachedCluster(String namespace, String name) {
+    return caches.cluster(namespace, name).map(cluster -> RevisionRecord.forClients(cluster, defaults).cluster()).or(() -> cluster(namespace, name));
+  }
+
   /** Writes the status when it differs from what was read; a concurrent change makes it fail and ends the pass. */
   public void write(KvorumBackup backup, KvorumBackupStatus status) {
     if (Writes.changes(status, backup.getStatus())) {
@@ -219,7 +231,7 @@ public final class BackupRuntime {
 
   /** Writes the status when it differs from what was read; a concurrent change makes it fail and ends the pass. */
   public void write(KvorumBackupSchedule schedule, KvorumBackupScheduleStatus planned) {
-    boolean conditions = ExtendedStatus.isWanted(client, cluster(schedule.getMetadata().getNamespace(), schedule.getSpec().clusterRef()), schedule);
+    boolean conditions = ExtendedStatus.isWanted(client, cachedCluster(schedule.getMetadata().getNamespace(), schedule.getSpec().clusterRef()), schedule);
     KvorumBackupScheduleStatus status = conditions ? planned : KvorumBackupScheduleStatusBuilder.builder(planned).conditions(List.of()).build();
     if (Writes.changes(status, schedule.getStatus())) {
       client.resource(KvorumResource.withStatus(schedule, status)).updateStatus();
@@ -262,6 +274,8 @@ public final class BackupRuntime {
       case BackupAction.CreateBackup create -> BackupObjects.create(writes, backup.getMetadata().getNamespace(), create);
       case BackupAction.DeleteBackup delete -> BackupObjects.delete(client, backup.getMetadata().getNamespace(), delete);
       case BackupAction.WriteStatuses statuses -> statuses.updates().forEach(this::writeUnlessChanged);
+      case BackupAction.RecordDeltas step -> writes.noting(step.base(), () -> BackupObjects.record(client, step, seen.backups()));
+      case BackupAction.KeepDependents keep -> writes.annotate(keep.base(), Map.of(JobScope.KEEP_DEPENDENTS, backup.getMetadata().getName()));
       // The framework takes the finalizer off.
       case BackupAction.Release release -> RefusedException.tolerate(() -> markers.release(backup));
     }
@@ -297,6 +311,7 @@ public final class BackupRuntime {
       case DELETE -> BackupJob.delete(cluster, images, run);
       case LIST -> BackupJob.list(cluster, images, run);
     };
+    job = BackupJob.withScope(job, JobScope.environment(create.kind(), seen), create.kind() == BackupJob.Kind.DELETE && JobScope.cascades(seen));
     boolean oneNode = Optional.ofNullable(create.storage().destination().pvc())
         .filter(pvc -> pvc.claimName().matches("[a-z0-9][-.a-z0-9]*")) // The name becomes part of a URL.
         .map(pvc -> client.persistentVolumeClaims().inNamespace(backup.getMetadata().getNamespace()).withName(pvc.claimName()).get())
@@ -313,7 +328,7 @@ public final class BackupRuntime {
       case BackupAction.DeleteBackup delete -> BackupObjects.delete(client, namespace, delete);
       case BackupAction.CreateJob create -> throw new IllegalStateException("a schedule makes no Job " + create.name());
       case BackupAction.DeleteJob delete -> throw new IllegalStateException("a schedule has no Job " + delete.name());
-      case BackupAction.WriteStatuses statuses -> throw new IllegalStateException("a schedule writes no status of a backup");
+      case BackupAction.WriteStatuses _, BackupAction.RecordDeltas _, BackupAction.KeepDependents _ -> throw new IllegalStateException("a schedule changes no backup");
       case BackupAction.Release release -> throw new IllegalStateException("a schedule has no finalizer");
     }
   }

@@ -5,6 +5,8 @@ import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.operator.backup.Chains;
+import io.kvorum.operator.backup.PendingRestores;
+import io.kvorum.operator.backup.RecordedDeltas;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumMember;
@@ -23,7 +25,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Reads the pods, PVCs, operations and backups of one cluster, mostly from the informers' caches.
@@ -181,8 +185,21 @@ final class ClusterReader {
         .toList();
   }
 
-  Observation.Backups backups(RestoreSources restoreSources) {
-    List<KvorumBackup> all = caches.backups(target.namespace());
+  /** The cache has no index of deltas, so a restore or verification of one reads it. */
+  private List<KvorumBackup> withIndexes(
+      KvorumCluster cluster, List<KvorumOperation> open, List<KvorumBackup> cached) {
+    if (!PendingRestores.isNamed(_ -> true, cluster, open)) {
+      return cached;
+    }
+    Predicate<KvorumBackup> named =
+        base -> PendingRestores.isNamed(RecordedDeltas.of(base)::mayContain, cluster, open);
+    return cached.stream()
+        .flatMap(one -> Stream.ofNullable(named.test(one) ? client.resource(one).get() : one))
+        .toList();
+  }
+
+  Observation.Backups backups(KvorumCluster cluster, RestoreSources restoreSources) {
+    List<KvorumBackup> all = withIndexes(cluster, operations(), caches.backups(target.namespace()));
     Set<String> lostClaims =
         all.stream()
             .filter(backup -> backup.getSpec().clusterRef().equals(target.name()))

@@ -57,7 +57,7 @@ final class JobStates {
         && pod.orElseThrow().getStatus().getContainerStatuses().stream().anyMatch(other -> other.getState() == null || other.getState().getTerminated() == null);
     return new JobState(
         job.getMetadata().getName(), kind, phase, result, message(job, phase, pod, container, result.isPresent() ? "" : left, refusal), lingers,
-        kind == BackupJob.Kind.LIST ? left : "");
+        kind == BackupJob.Kind.LIST || kind == BackupJob.Kind.DELETE ? left : "");
   }
 
   /** Returns how the pod was stopped from outside, if it was. Kubernetes deletes an evicted pod, often before the operator looks. */

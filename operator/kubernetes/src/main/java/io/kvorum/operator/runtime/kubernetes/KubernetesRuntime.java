@@ -204,7 +204,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     lastRead = new Observation(
         installation.clock().instant(), cluster, members, podStates, reader.claimStates(cluster, members, seenClaims, podStates, nodes), nodes,
         reader.operations().stream().filter(operation -> operations.admits(cluster, operation)).toList(),
-        reports(), reader.backups(installation.restoreSources()), StoreState.UNKNOWN, facts(pods, seenClaims), AdoptionAnnotations.inventory(cluster, members, seenClaims, adopter.isOrphaned(cluster, members)))
+        reports(), reader.backups(cluster, installation.restoreSources()), StoreState.UNKNOWN, facts(pods, seenClaims), AdoptionAnnotations.inventory(cluster, members, seenClaims, adopter.isOrphaned(cluster, members)))
         .withPlacement(placement(pods));
     return lastRead;
   }
@@ -224,7 +224,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     List<NodeState> nodes = Surroundings.nodes(own, lastRead.pods(), cluster.getSpec().podTemplate().tolerations());
     Observation seen = new Observation(
         now, cluster, members, lastRead.pods(), reader.claimStates(cluster, members, seenClaims, lastRead.pods(), nodes), nodes, reader.operations(),
-        lastRead.data(), reader.backups(installation.restoreSources()), StoreState.UNKNOWN, lastRead.facts(), lastRead.inventory())
+        lastRead.data(), reader.backups(cluster, installation.restoreSources()), StoreState.UNKNOWN, lastRead.facts(), lastRead.inventory())
         .withPlacement(fewNodes ? placement(pods()) : lastRead.placement());
     // The plan does not show what applyBase would make of these.
     boolean same = secrets.lastReadVersions().equals(readSecrets) && seen.claims().equals(lastRead.claims()) && seen.placement().reachable().equals(lastRead.placement().reachable());

@@ -59,10 +59,14 @@ public final class OperationRecords {
   /** Returns how a pending operation ends without running, or nothing if it may run. */
   public Optional<OperationHistory.Verdict> verdict(
       KvorumCluster cluster, KvorumOperation operation) {
-    var backups =
-        client.resources(KvorumBackup.class).inNamespace(cluster.getMetadata().getNamespace());
+    String namespace = cluster.getMetadata().getNamespace();
+    var backups = client.resources(KvorumBackup.class).inNamespace(namespace);
     return history(cluster)
-        .verdict(operation, name -> Optional.ofNullable(backups.withName(name).get()));
+        .verdict(
+            operation,
+            name ->
+                Optional.ofNullable(backups.withName(name).get())
+                    .or(() -> BackupObjects.recorded(client, namespace, name)));
   }
 
   /** Whether the cluster's reconcile may see the operation. OperationAdmission ends the others. */

@@ -1,0 +1,108 @@
+package io.kvorum.operator.backup;
+
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupSpec.Type;
+import io.kvorum.operator.crd.KvorumBackupStatus;
+import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
+import io.kvorum.operator.crd.KvorumResource;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Maps the names of {@link RecordedDeltas} to their ids, which the images of all releases can
+ * restore. An entry is the end of an id, and the last revision. The operator's cache omits it.
+ */
+public final class DeltaIndex {
+  public static final String ANNOTATION = Api.GROUP + "/delta-index";
+  static final Pattern ENTRY = Pattern.compile("([0-9]{12}-[0-9a-z]{1,8}):([0-9]{1,18})");
+
+  private DeltaIndex() {}
+
+  /** Returns the annotations with the deltas that are still missing, and links to these ids. */
+  public static Map<String, String> add(
+      KvorumBackup base, List<KvorumBackup> deltas, Set<String> builtOn) {
+    RecordedDeltas sum = RecordedDeltas.of(base);
+    Map<String, MatchResult> entries = entries(base);
+    for (KvorumBackup delta : deltas) {
+      if (entries.put(delta.known().artefact().id(), entry(delta).orElseThrow()) == null) {
+        sum = sum.plus(delta);
+      }
+    }
+    List<String> links = entries.keySet().stream().filter(builtOn::contains).toList();
+    String index = String.join(" ", entries.values().stream().map(MatchResult::group).toList());
+    String summary = sum.toJson(base.known().artefact().id(), links);
+    return Map.of(ANNOTATION, index, RecordedDeltas.ANNOTATION, summary);
+  }
+
+  /** Returns nothing unless the operator has chosen the backup's name. */
+  static Optional<MatchResult> entry(KvorumBackup delta) {
+    String prefix = Continuous.prefix(delta);
+    String text = delta.known().artefact().id() + ":" + Chains.revision(delta);
+    Matcher entry = ENTRY.matcher(text.startsWith(prefix) ? text.substring(prefix.length()) : "");
+    return entry.matches() ? Optional.of(entry) : Optional.empty();
+  }
+
+  private static Map<String, MatchResult> entries(KvorumBackup base) {
+    Map<String, MatchResult> byId = new LinkedHashMap<>();
+    if (RecordedDeltas.of(base).count() > 0) {
+      String text = base.getMetadata().getAnnotations().getOrDefault(ANNOTATION, "");
+      String prefix = Continuous.prefix(base);
+      ENTRY.matcher(text).results().forEach(entry -> byId.put(prefix + entry.group(1), entry));
+    }
+    return byId;
+  }
+
+  /** Returns the KvorumBackup of this name, or else one that describes the recorded delta. */
+  public static Optional<KvorumBackup> find(String name, List<KvorumBackup> backups) {
+    var object = backups.stream().filter(one -> one.getMetadata().getName().equals(name));
+    return object.findFirst().or(() -> recorded(name, backups));
+  }
+
+  /** Describes a recorded delta. It is as trusted and as intact as the backup that it builds on. */
+  public static Optional<KvorumBackup> recorded(String name, List<KvorumBackup> backups) {
+    for (KvorumBackup base : backups) {
+      if (RecordedDeltas.of(base).mayContain(name)) {
+        for (var entry : entries(base).entrySet()) {
+          String id = entry.getKey();
+          if (id.substring(0, id.lastIndexOf('-')).equals(name)) {
+            return Optional.of(describe(base, name, id, Long.parseLong(entry.getValue().group(2))));
+          }
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static KvorumBackup describe(KvorumBackup base, String name, String id, long revision) {
+    KvorumBackupStatus.Artefact from = base.known().artefact();
+    String uri = Places.uri(base.known().destination(), id);
+    long bytes = from.sizeBytes() + RecordedDeltas.of(base).bytes();
+    var artefact =
+        new KvorumBackupStatus.Artefact(
+            id,
+            uri,
+            bytes,
+            0L,
+            "",
+            from.toRevision(),
+            revision,
+            from.clusterID(),
+            from.version(),
+            null,
+            null,
+            null,
+            from.id(),
+            "");
+    var status = KvorumBackupStatusBuilder.builder(base.known()).type(Type.DELTA);
+    KvorumBackup delta = KvorumResource.withStatus(base, status.artefact(artefact).build());
+    delta.setMetadata(base.getMetadata().edit().withName(name).withAnnotations(Map.of()).build());
+    return delta;
+  }
+}

@@ -1,0 +1,89 @@
+package io.kvorum.operator.backup;
+
+import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupSpec.DeletionPolicy;
+import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
+import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.observe.Unsupported;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Chooses the continuous deltas that give up their KvorumBackups. No stored data changes.
+ *
+ * <ol>
+ *   <li>They are recorded on the nearest backup before them that keeps its object, usually the full
+ *       one. Its deletion later deletes them too, so it must have the same policy and ownership.
+ *   <li>Each delta loses its finalizer and its object, unless it has changed since it was read.
+ *   <li>After a crash, the record links the remaining objects to the chain, and both steps repeat.
+ * </ol>
+ */
+public final class DeltaReduction {
+  /** So many of a cluster's newest deltas keep their objects. */
+  private static final int RECENT = 3;
+
+  /** Bounds both the deltas of one pass, and those of a record that still takes more. */
+  private static final int DELTAS_MAX = 2 * RunType.LONGEST;
+
+  private DeltaReduction() {}
+
+  /** Returns what is left to do for the backups of one cluster, the oldest chain first. */
+  static List<BackupAction.RecordDeltas> plan(Chains chains) {
+    Set<KvorumBackup> old = Collections.newSetFromMap(new IdentityHashMap<>());
+    chains.all().reversed().stream().filter(DeltaReduction::isPlain).skip(RECENT).forEach(old::add);
+    old.removeIf(delta -> chains.previous(delta).filter(base -> canRecord(base, delta)).isEmpty());
+    // Otherwise a second object of the chain would get a record, and stay.
+    old.removeIf(chains.inChain(Confirmation::awaitsListing));
+    List<BackupAction.RecordDeltas> steps = new ArrayList<>();
+    for (KvorumBackup base : chains.all()) {
+      if (!old.contains(base) && chains.dependents(base).stream().anyMatch(old::contains)) {
+        var deltas = chains.descendants(chains.dependents(base), old::contains).stream();
+        steps.add(new BackupAction.RecordDeltas(base, deltas.limit(DELTAS_MAX).toList()));
+      }
+    }
+    return steps;
+  }
+
+  /** Returns whether the object has nothing that the record of a continuous delta would lose. */
+  public static boolean isPlain(KvorumBackup backup) {
+    Set<String> annotations = backup.getMetadata().getAnnotations().keySet();
+    return Retention.continuous(backup)
+        && isPruned(backup)
+        && backup.known().phase() == Phase.COMPLETED
+        && !backup.known().artefact().previous().isEmpty()
+        && DeltaIndex.entry(backup).isPresent()
+        && backup.getFinalizers().stream().allMatch(Api.FINALIZER::equals)
+        && Stream.of(Names.VERIFY, RecordedDeltas.ANNOTATION, JobScope.KEEP_DEPENDENTS)
+            .noneMatch(annotations::contains);
+  }
+
+  private static boolean canRecord(KvorumBackup base, KvorumBackup delta) {
+    return isPruned(base)
+        && StoredStatus.ownsData(base.known()) == StoredStatus.ownsData(delta.known())
+        && RecordedDeltas.of(base).count() < DELTAS_MAX;
+  }
+
+  private static boolean isPruned(KvorumBackup backup) {
+    return Retention.ours(backup)
+        && Chains.usable(backup)
+        && backup.getSpec().deletionPolicy() == DeletionPolicy.DELETE
+        && Unsupported.in(backup).isEmpty();
+  }
+
+  /** Returns the backup whose passes look after the finished ones: a cluster's newest of those. */
+  public static Optional<KvorumBackup> newestFinished(List<KvorumBackup> ofCluster) {
+    var byCreation =
+        Comparator.comparing(ObjectMeta::getCreationTimestamp).thenComparing(ObjectMeta::getName);
+    return ofCluster.stream()
+        .filter(one -> one.known().phase().isFinal() && !one.isMarkedForDeletion())
+        .max(Comparator.comparing(KvorumBackup::getMetadata, byCreation));
+  }
+}

@@ -1,0 +1,63 @@
+package io.kvorum.operator.backup;
+
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupSpec.Type;
+import io.kvorum.operator.desired.BackupJob.Kind;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** Decides which other backups of the repository a backup's Job deletes, lists or continues. */
+public final class JobScope {
+  /** Annotation: a delta that builds on this backup has lost its object, but keeps its data. */
+  public static final String KEEP_DEPENDENTS = Api.GROUP + "/keep-dependents";
+
+  private static final int LISTED_DELTAS_MAX = 200;
+
+  private JobScope() {}
+
+  /**
+   * Returns whether the deletion includes the recorded deltas. Older images delete every dependent,
+   * so there must be no sign of one that a user wants to keep.
+   */
+  public static boolean cascades(BackupObservation seen) {
+    KvorumBackup backup = seen.backup();
+    return RecordedDeltas.of(backup).count() > 0
+        && !backup.getMetadata().getAnnotations().containsKey(KEEP_DEPENDENTS)
+        && new Chains(seen.backups())
+            .sameData(backup).stream()
+                .dropWhile(
+                    one -> !one.getMetadata().getName().equals(backup.getMetadata().getName()))
+                .skip(1)
+                .takeWhile(one -> !one.known().artefact().previous().isEmpty())
+                .allMatch(Retention::continuous);
+  }
+
+  /** Returns variables, because older images would refuse the options. */
+  public static Map<String, String> environment(Kind kind, BackupObservation seen) {
+    return switch (kind) {
+      // Otherwise the command looks for deltas, which a schedule or a user can take too.
+      case BACKUP -> seen.takesDeltas() ? Map.of("KVORUM_BACKUP_CLOSE_CHAIN", "true") : Map.of();
+      case DELETE -> Map.of("KVORUM_BACKUP_CASCADE_PREFIX", Continuous.prefix(seen.backup()));
+      case VERIFY -> Map.of();
+      case LIST -> {
+        List<String> names =
+            Stream.concat(
+                    Stream.of(seen.backup()),
+                    seen.ofCluster().stream()
+                        .filter(
+                            one ->
+                                one.known().type() == Type.DELTA && !Provenance.isConfirmed(one)))
+                .map(one -> one.getMetadata().getName())
+                .limit(LISTED_DELTAS_MAX)
+                .toList();
+        yield Map.of(
+            "KVORUM_BACKUP_LIST_CHAINS",
+            "true",
+            "KVORUM_BACKUP_LIST_INCLUDE",
+            String.join(",", names));
+      }
+    };
+  }
+}

@@ -1,0 +1,194 @@
+package io.kvorum.operator.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.operator.crd.BackupSpec.Destination;
+import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupSpec;
+import io.kvorum.operator.crd.KvorumBackupSpec.DeletionPolicy;
+import io.kvorum.operator.crd.KvorumBackupSpec.Type;
+import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.desired.SeedRestore;
+import io.kvorum.operator.observe.RestoreSources;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Chains whose older deltas have no KvorumBackups. */
+final class DeltaReductionTest {
+  private final World world = new World();
+  private final Map<String, String> ids = new TreeMap<>();
+  private String tip = "";
+  private long revision;
+
+  private KvorumBackup take(
+      String name, Type type, DeletionPolicy policy, Map<String, String> labels) {
+    world.add(name, new KvorumBackupSpec("c", type, null, null, false, policy), labels);
+    boolean full = type == Type.FULL;
+    KvorumBackup backup =
+        world.complete(name, full ? "full" : "delta", ++revision, full ? "" : tip);
+    tip = name;
+    ids.put(name, backup.known().artefact().id());
+    world.jobs.clear();
+    world.later(Duration.ofMinutes(5));
+    return backup;
+  }
+
+  private KvorumBackup run(String name) {
+    return take(name, Type.FULL, DeletionPolicy.DELETE, Map.of(Names.SCHEDULE, "s"));
+  }
+
+  private static String delta(long revision) {
+    return "c-delta-" + (260_601_000_000L + revision);
+  }
+
+  private void deltas(int count) {
+    for (int i = 0; i < count; i++) {
+      take(
+          delta(revision + 1), Type.DELTA, DeletionPolicy.DELETE, Map.of(Names.CONTINUOUS, "true"));
+    }
+  }
+
+  private void reduce() {
+    for (int i = 0; i < 4; i++) {
+      world.pass(tip);
+    }
+  }
+
+  private List<KvorumBackup> all() {
+    return List.copyOf(world.backups.values());
+  }
+
+  private Places.Found restore(String name, Optional<Long> upTo, Optional<String> time) {
+    return Places.of(name, upTo, time, all(), 0, false);
+  }
+
+  private Optional<String> idOf(String name) {
+    return restore(name, Optional.empty(), Optional.empty()).restore().map(SeedRestore::id);
+  }
+
+  private List<KvorumBackup> deletable() {
+    var schedules = List.copyOf(world.schedules.values());
+    return new Retention(world.now, "c", Optional.of(world.cluster), all(), schedules).deletable();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 4, 7})
+  void everyNameSurvivesAnInterruptedReduction(int deleted) {
+    KvorumBackup full = run("a");
+    deltas(10);
+    world.record(DeltaReduction.plan(new Chains(all())).getFirst(), deleted);
+    assertThat(new Chains(all()).groups()).hasSize(1);
+    reduce();
+    assertThat(world.backups).containsOnlyKeys("a", delta(9), delta(10), delta(11));
+    assertThat(RecordedDeltas.of(full).count()).isEqualTo(7);
+    ids.forEach((name, id) -> assertThat(idOf(name)).contains(id));
+    assertThat(idOf(delta(3) + "0")).isEmpty();
+  }
+
+  @Test
+  void recordedDeltasCountForTheLengthOfAChain() {
+    Destination place = run("a").known().destination();
+    for (int i = 1; i <= RunType.LONGEST; i++) {
+      deltas(1);
+      world.pass(tip);
+      assertThat(RunType.choose(Type.DELTA, Optional.empty(), place, "", World.ID, all()).type())
+          .isEqualTo(i < RunType.LONGEST ? Type.DELTA : Type.FULL);
+    }
+  }
+
+  @Test
+  void aTargetReachesTheRecordedDeltasButNotBeyondTheNewest() {
+    run("a");
+    deltas(6);
+    reduce();
+    for (var found :
+        List.of(
+            restore("a", Optional.of(3L), Optional.empty()),
+            restore("a", Optional.empty(), Optional.of("2026-06-01T00:07:00Z")))) {
+      assertThat(found.restore().orElseThrow())
+          .extracting(SeedRestore::id, SeedRestore::clusterId)
+          .containsExactly("", World.ID);
+    }
+    assertThat(restore("a", Optional.of(8L), Optional.empty()).problem()).endsWith("up to 7");
+  }
+
+  @Test
+  void oneJobDeletesAChainEvenIfItsResultIsCutOff() {
+    world.schedule("s", Map.of("schedule", "* * * * *", "retention", Map.of("keepLast", 1)));
+    KvorumBackup old = run("a");
+    deltas(6);
+    run("b");
+    deltas(3);
+    assertThat(deletable()).isEmpty();
+    reduce();
+    assertThat(deletable()).containsExactly(old);
+    world.delete("a");
+    world.pass("a");
+    assertThat(JobScope.cascades(world.observe("a"))).isTrue();
+    assertThat(idOf(delta(3))).isEmpty();
+    world.job("a", JobState.Phase.SUCCEEDED, "-uid1\"],\"deferred\":false}", "");
+    world.pass("a");
+    assertThat(world.removed).containsExactly("a");
+  }
+
+  @Test
+  void aRetainedDeltaIsNotDeletedWithItsChain() {
+    run("a");
+    deltas(2);
+    take("mine", Type.DELTA, DeletionPolicy.RETAIN, Map.of());
+    run("b");
+    deltas(3);
+    reduce();
+    assertThat(JobScope.cascades(world.observe("a"))).isFalse();
+    world.delete("mine");
+    world.pass("mine");
+    world.pass("mine");
+    assertThat(world.removed).containsExactly("mine");
+    assertThat(JobScope.cascades(world.observe("a"))).isFalse();
+  }
+
+  @Test
+  void theFirstDeltaHoldsTheRecordIfTheFullBackupIsRetained() {
+    take("a", Type.FULL, DeletionPolicy.RETAIN, Map.of(Names.SCHEDULE, "s"));
+    deltas(8);
+    reduce();
+    assertThat(world.backups).containsOnlyKeys("a", delta(2), delta(7), delta(8), delta(9));
+    assertThat(JobScope.cascades(world.observe(delta(2)))).isTrue();
+  }
+
+  @Test
+  void aCopiedOrGarbledRecordMeansNothing() {
+    KvorumBackup full = run("a");
+    deltas(6);
+    reduce();
+    run("b").getMetadata().getAnnotations().putAll(full.getMetadata().getAnnotations());
+    for (String text : List.of("null", "{", "{}", "{\"until\":\"soon\",\"links\":[]}")) {
+      full.getMetadata().getAnnotations().put(RecordedDeltas.ANNOTATION, text);
+      assertThat(idOf(delta(2))).isEmpty();
+    }
+  }
+
+  @Test
+  void theRuleForOwnBackupsAppliesToRecordedDeltas() {
+    run("a");
+    deltas(6);
+    reduce();
+    assertThat(RestoreSourceCheck.refusal(RestoreSources.OWN, "c", delta(2), all())).isEmpty();
+    assertThat(RestoreSourceCheck.refusal(RestoreSources.OWN, "x", delta(2), all())).isPresent();
+  }
+
+  @Test
+  void theLogDecidesWhichBackupIsTheNewest() {
+    run("a");
+    world.later(Duration.ofDays(-3));
+    KvorumBackup newest = run("b");
+    assertThat(new Chains(all()).newest(newest.known().destination(), "", World.ID))
+        .containsExactly(newest);
+  }
+}
