@@ -1,5 +1,6 @@
 package io.kvorum.files;
 
+import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
@@ -83,9 +84,16 @@ public final class FaultyFileSystem extends FileSystem {
   private final FileSystemProvider files = system.provider();
   private final Provider provider = new Provider();
   private final Hook hook;
+  private long totalBytes;
 
   public FaultyFileSystem(Hook hook) {
     this.hook = hook;
+  }
+
+  /** Makes {@link File#getTotalSpace} report this size. Call it before {@link #wrap}. */
+  public FaultyFileSystem withSize(long bytes) {
+    totalBytes = bytes;
+    return this;
   }
 
   public Path wrap(Path path) {
@@ -111,6 +119,16 @@ public final class FaultyFileSystem extends FileSystem {
         }
         case "iterator", "spliterator", "forEach" -> {
           return InvocationHandler.invokeDefault(proxy, method, arguments);
+        }
+        case "toFile" -> {
+          if (owner.totalBytes > 0) {
+            return new File(path.toString()) {
+              @Override
+              public long getTotalSpace() {
+                return owner.totalBytes;
+              }
+            };
+          }
         }
         case "toRealPath" -> owner.hook.before("realpath", path);
         default -> {}

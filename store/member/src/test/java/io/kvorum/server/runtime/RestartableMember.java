@@ -78,29 +78,31 @@ public final class RestartableMember implements AutoCloseable {
     ServerConfig given =
         MemberFlags.config(root.getFileName().toString(), root, clientUrl, peerUrl, members, flags);
     FaultyFileSystem files = new FaultyFileSystem((call, file) -> hook.before(call, file));
-    server =
-        Server.start(
-            new ServerConfig(
-                given.name(),
-                files.wrap(root),
-                given.walDir() == null ? null : files.wrap(given.walDir()),
-                given.listen(),
-                given.cluster(),
-                given.limits(),
-                given.grpc(),
-                given.http(),
-                given.security(),
-                given.maintenance(),
-                given.auth(),
-                given.featureGates(),
-                given.log(),
-                given.audit(),
-                given.tracing(),
-                given.options()));
+    server = Server.start(onFiles(given, files));
     channel =
         NettyChannelBuilder.forAddress("127.0.0.1", URI.create(clientUrl).getPort())
             .usePlaintext()
             .build();
+  }
+
+  public static ServerConfig onFiles(ServerConfig given, FaultyFileSystem files) {
+    return new ServerConfig(
+        given.name(),
+        files.wrap(given.dataDir()),
+        given.walDir() == null ? null : files.wrap(given.walDir()),
+        given.listen(),
+        given.cluster(),
+        given.limits(),
+        given.grpc(),
+        given.http(),
+        given.security(),
+        given.maintenance(),
+        given.auth(),
+        given.featureGates(),
+        given.log(),
+        given.audit(),
+        given.tracing(),
+        given.options());
   }
 
   private KVGrpc.KVBlockingStub kv() {
