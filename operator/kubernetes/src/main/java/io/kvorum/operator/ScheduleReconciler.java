@@ -20,7 +20,8 @@ import java.util.List;
 import java.util.Optional;
 
 /** One pass over a schedule for each event of it, of the spec or the backups of its cluster, or of time: observe, plan, act, write the status. */
-@ControllerConfiguration(name = "kvorumbackupschedule")
+// Its timer is long, so a changed status must wake it too.
+@ControllerConfiguration(name = "kvorumbackupschedule", generationAwareEventProcessing = false)
 public final class ScheduleReconciler implements Reconciler<KvorumBackupSchedule> {
   private final BackupInformers informers;
   private final BackupRuntime runtime;

@@ -6,6 +6,8 @@ import io.kvorum.operator.crd.KvorumBackupSpec.Type;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
 import io.kvorum.operator.crd.KvorumResource;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -67,17 +69,19 @@ public final class DeltaIndex {
 
   /** Describes a recorded delta. It is as trusted and as intact as the backup that it builds on. */
   public static Optional<KvorumBackup> recorded(String name, List<KvorumBackup> backups) {
+    List<KvorumBackup> found = new ArrayList<>();
     for (KvorumBackup base : backups) {
       if (RecordedDeltas.of(base).mayContain(name)) {
         for (var entry : entries(base).entrySet()) {
           String id = entry.getKey();
           if (id.substring(0, id.lastIndexOf('-')).equals(name)) {
-            return Optional.of(describe(base, name, id, Long.parseLong(entry.getValue().group(2))));
+            found.add(describe(base, name, id, Long.parseLong(entry.getValue().group(2))));
           }
         }
       }
     }
-    return Optional.empty();
+    // A wrong clock can have used the name before.
+    return found.stream().max(Comparator.comparing(Chains::revision));
   }
 
   private static KvorumBackup describe(KvorumBackup base, String name, String id, long revision) {

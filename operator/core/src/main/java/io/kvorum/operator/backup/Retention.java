@@ -59,6 +59,7 @@ public final class Retention {
 
   private final Optional<KvorumCluster> cluster;
   private final List<KvorumBackup> refuted;
+  private final List<KvorumBackup> failed;
   private final List<KvorumBackup> backups;
   private final List<KvorumBackupSchedule> schedules;
   private final Chains chains;
@@ -77,6 +78,8 @@ public final class Retention {
     this.provenTime = named.stream().map(backup -> Provenance.created(backup).plus(Provenance.CLOCK_SKEW)).max(Instant::compareTo).filter(at::isAfter).orElse(at);
     this.refuted = named.stream().filter(backup -> Provenance.isRefuted(backup.known())).toList();
     this.backups = named.stream().filter(backup -> !Provenance.isRefuted(backup.known()) && !Provenance.isFromFuture(backup.known(), at)).toList();
+    this.failed = named.stream().filter(backup -> backup.known().phase() == Phase.FAILED && backup.known().artefact() == null)
+        .sorted(Comparator.comparing(backup -> Provenance.counts(backup, at))).toList();
     this.chains = new Chains(backups);
     this.schedules = schedules.stream()
         .filter(schedule -> schedule.getSpec().clusterRef().equals(cluster) && schedule.getMetadata().getDeletionTimestamp() == null).toList();
@@ -201,8 +204,6 @@ public final class Retention {
 
   private List<KvorumBackup> failures() {
     List<KvorumBackup> gone = new ArrayList<>();
-    List<KvorumBackup> failed = backups.stream().filter(backup -> backup.known().phase() == Phase.FAILED && backup.known().artefact() == null)
-        .sorted(Comparator.comparing(Provenance::isConfirmed)).toList();
     Set<String> names = new HashSet<>(schedules.stream().map(schedule -> schedule.getMetadata().getName()).toList());
     for (String owner : names) {
       List<KvorumBackup> own = failed.stream().filter(backup -> schedule(backup).equals(owner)).toList();

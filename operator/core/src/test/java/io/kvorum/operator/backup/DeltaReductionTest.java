@@ -7,6 +7,7 @@ import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec;
 import io.kvorum.operator.crd.KvorumBackupSpec.DeletionPolicy;
 import io.kvorum.operator.crd.KvorumBackupSpec.Type;
+import io.kvorum.operator.desired.BackupJob.Kind;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.SeedRestore;
 import io.kvorum.operator.observe.RestoreSources;
@@ -181,6 +182,26 @@ final class DeltaReductionTest {
     reduce();
     assertThat(RestoreSourceCheck.refusal(RestoreSources.OWN, "c", delta(2), all())).isEmpty();
     assertThat(RestoreSourceCheck.refusal(RestoreSources.OWN, "x", delta(2), all())).isPresent();
+  }
+
+  @Test
+  void aShortListingRefutesOnlyTheDeltaThatHasAskedForIt() {
+    run("a");
+    deltas(2);
+    for (KvorumBackup restored : all()) {
+      restored.getMetadata().setUid("another");
+    }
+    world.clusterExists = false;
+    ids.keySet().forEach(world::pass);
+    world.clusterExists = true;
+    assertThat(JobScope.environment(Kind.LIST, world.observe("a")))
+        .containsValue("a," + delta(2) + "," + delta(3));
+    world.listing = "{\"ok\":true,\"backups\":[],\"omittedDeltas\":9}";
+    world.pass("a");
+    world.pass(delta(2));
+    assertThat(all())
+        .extracting(one -> Provenance.isRefuted(one.known()))
+        .containsExactly(true, true, false);
   }
 
   @Test

@@ -45,6 +45,7 @@ final class ModelBackupOperator {
 
   int passes;
   int deletionJobs;
+  private Instant scheduleDue = Instant.EPOCH;
   private final ModelWorld world;
   private final Map<String, Map<String, JobState>> jobs = new HashMap<>();
   private final Map<String, Instant> due = new TreeMap<>();
@@ -76,8 +77,10 @@ final class ModelBackupOperator {
     backup.setMetadata(metadata(wanted.name()));
     backup.getMetadata().setLabels(wanted.labels());
     backup.setSpec(wanted.spec());
-    world.backups.putIfAbsent(wanted.name(), backup);
-    wake(backup);
+    if (world.backups.putIfAbsent(wanted.name(), backup) == null) {
+      ledger.remove(wanted.name());
+      wake(backup);
+    }
   }
 
   private void wake(KvorumBackup backup) {
@@ -107,7 +110,8 @@ final class ModelBackupOperator {
             pass(world.backups.get(name));
           }
         }
-        if (round == 4) {
+        // Of the many events that wake the schedule, a few are enough.
+        if (round == 4 && !trueTime().isBefore(scheduleDue)) {
           passSchedule();
         }
       } catch (History.Crash crash) {
@@ -136,6 +140,7 @@ final class ModelBackupOperator {
     }
     mayCrash();
     schedule.setStatus(plan.status());
+    scheduleDue = trueTime().plusSeconds(plan.requeueAfter().toMinutes() < 10 ? 0 : 1200);
   }
 
   private void pass(KvorumBackup backup) {

@@ -7,6 +7,7 @@ import io.kvorum.operator.backup.Continuous;
 import io.kvorum.operator.backup.Places;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.crd.KvorumBackupSpec.Type;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Names.Plane;
 import io.kvorum.operator.desired.Secrets;
@@ -20,8 +21,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /**
  * Runs a cluster with managed certificates, nightly backups and deltas under a fast clock. Each
@@ -36,6 +39,9 @@ final class OperatorYearTest {
   private static final int DELTA_MINUTES = DAYS > 60 ? 5 : 15;
   private static final int DELTAS_A_DAY = 24 * 60 / DELTA_MINUTES;
 
+  /** If nightly runs fail, a chain ends after 288 deltas, which outages delay. */
+  private static final int CHAIN_DAYS_MAX = 288 / DELTAS_A_DAY + 2;
+
   private final TlsCluster cluster =
       new TlsCluster(SEED, TlsCluster.both("mode: Managed", "Required"));
   private final ModelWorld world = cluster.world;
@@ -45,6 +51,7 @@ final class OperatorYearTest {
   private Instant start;
 
   @Test
+  @Timeout(value = 1, unit = TimeUnit.HOURS)
   void costsStayLevelAndEveryRetainedSecondCanBeRestored() {
     // The certificates are renewed after 243 days, which even the month must include.
     world.now = world.now.plus(Duration.ofDays(230));
@@ -67,7 +74,7 @@ final class OperatorYearTest {
                 "retention",
                 Map.of("keepLast", 2, "keepFor", KEPT_DAYS + "d"),
                 "verify",
-                Map.of("every", 3)));
+                Map.of("every", 1)));
     world.backupOperator = Optional.of(operator);
     for (int day = 1; day <= DAYS; day++) {
       operator.passes = 0;
@@ -103,7 +110,7 @@ final class OperatorYearTest {
     for (Instant end = world.now.plus(time); world.now.isBefore(end); ) {
       world.now = world.now.plusSeconds(DELTA_MINUTES * 60L);
       // A whole reconcile checks signatures, which would take most of the time.
-      if (random.nextInt(120 / DELTA_MINUTES) == 0) {
+      if (random.nextInt(360 / DELTA_MINUTES) == 0) {
         reconcile();
       } else {
         var ordered = Chains.inLogOrder(operator.all().stream().sorted(Chains.BY_AGE).toList());
@@ -158,17 +165,20 @@ final class OperatorYearTest {
     cluster.trust.syncMounts();
   }
 
-  /** A fault adds up to two chains to its day. Three deltas and six failures keep their objects. */
+  /**
+   * A fault adds up to two chains to its day. Three deltas, six failures and one new run have
+   * objects too.
+   */
   private void checkCosts() {
     var manifests = operator.repository.manifests.values();
     long chains = manifests.stream().filter(one -> one.previous().isEmpty()).count();
     assertThat((long) world.backups.size())
         .as("KvorumBackups %s", world.backups.keySet())
-        .isLessThanOrEqualTo(chains + 9);
+        .isLessThanOrEqualTo(chains + 3 + 6 + 1);
     assertThat(chains).isLessThanOrEqualTo(3L * (KEPT_DAYS + 1));
     assertThat(Instant.ofEpochSecond(manifests.iterator().next().to()))
         .as("the oldest stored backup")
-        .isAfter(world.now.minus(Duration.ofDays(KEPT_DAYS + 2)));
+        .isAfter(world.now.minus(Duration.ofDays(KEPT_DAYS + CHAIN_DAYS_MAX)));
     assertThat(operator.passes).isLessThan(12 * DELTAS_A_DAY);
     assertThat(operator.deletionJobs).isLessThanOrEqualTo(4);
   }
@@ -181,7 +191,13 @@ final class OperatorYearTest {
     long to = world.now.getEpochSecond() - 2 * 60L * DELTA_MINUTES;
     operator.ledger.values().removeIf(revision -> revision < from);
     List<String> names = List.copyOf(operator.ledger.keySet());
-    String nightly = operator.schedule.known().lastSuccessfulBackup();
+    String full =
+        operator.all().stream()
+            .filter(one -> Chains.usable(one) && one.known().type() == Type.FULL)
+            .findFirst()
+            .orElseThrow()
+            .getMetadata()
+            .getName();
     for (int i = 0; i < 20; i++) {
       String name = names.get(random.nextInt(names.size()));
       assertThat(restore(name, Optional.empty())).as(name).contains(operator.ledger.get(name));
@@ -189,7 +205,7 @@ final class OperatorYearTest {
       var hole = operator.repository.holes.lowerEntry(second);
       if (hole == null || hole.getValue() <= second) {
         String time = Instant.ofEpochSecond(second).toString();
-        assertThat(restore(nightly, Optional.of(time))).as(time).contains(second);
+        assertThat(restore(full, Optional.of(time))).as(time).contains(second);
       }
     }
   }
