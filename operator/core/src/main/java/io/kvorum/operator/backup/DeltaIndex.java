@@ -81,7 +81,7 @@ public final class DeltaIndex {
       }
     }
     // A wrong clock can have used the name before.
-    return found.stream().max(Comparator.comparing(Chains::revision));
+    return found.stream().max(Comparator.comparingLong(Chains::revision));
   }
 
   private static KvorumBackup describe(KvorumBackup base, String name, String id, long revision) {
