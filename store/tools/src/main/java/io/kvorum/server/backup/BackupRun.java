@@ -67,6 +67,9 @@ final class BackupRun {
   private List<PublishedBackup> known = List.of();
   private BackupManifest.Type type;
 
+  /** Whether the member of this full backup had all committed entries when it began. */
+  private boolean caughtUp;
+
   /** Present if this run is the delta that closes a chain. */
   private Optional<Chain> closes = Optional.empty();
 
@@ -94,7 +97,7 @@ final class BackupRun {
   }
 
   PublishedBackup run() throws IOException {
-    boolean newDelta = settings.type == BackupManifest.Type.DELTA && !repository.hasBackup(settings.id);
+    boolean newDelta = settings.type == BackupManifest.Type.DELTA && (settings.schedule.isPresent() || !repository.hasBackup(settings.id));
     Repository.Listing listing = newDelta ? repository.recentBackups() : repository.backups();
     known = listing.backups();
     listing.warnings().forEach(warning -> settings.err.println("backup: warning: " + warning));
@@ -239,6 +242,7 @@ final class BackupRun {
       // A leader has all committed entries of its history, so this member does not merely lag.
       throw DeltaBase.otherHistory(chain.get().last().id());
     }
+    caughtUp = chain.isEmpty() && !known.isEmpty() && member.getLeader() != 0 && source.catchUp();
     // The timers of several hosts write to directories of the same name, and each chain needs its own WAL.
     boolean perHost = settings.schedule.isPresent() && objects instanceof FolderStore;
     String place = ChainMarks.nameOf(perHost ? repository.id() : objects.uri("repository.json"));
@@ -257,7 +261,7 @@ final class BackupRun {
       if (member.getStandby().getStalled()) {
         settings.err.println("backup: warning: this standby is stalled, so the backup may lack its source's writes of the last " + member.getStandby().getLagMillis() / 1_000 + " seconds; see kvorum standby");
       }
-      BackupManifest manifest = ship(running, chain, started, member);
+      BackupManifest manifest = ship(running, chain, started, member.getLeader() != 0);
       PublishedBackup published = repository.publish(manifest);
       if (closes.isEmpty()) {
         complete(running, place, source);
@@ -302,14 +306,14 @@ final class BackupRun {
     }
   }
 
-  private BackupManifest ship(RunningBackup running, Optional<Chain> chain, Instant started, DescribeResponse member) throws IOException {
+  private BackupManifest ship(RunningBackup running, Optional<Chain> chain, Instant started, boolean hasLeader) throws IOException {
     BackupBeginResponse begun = running.begun;
     Optional<PublishedBackup> last = chain.map(Chain::last);
     long fromIndex = last.map(backup -> backup.manifest().span().toIndex()).orElse(begun.getCheckpointIndex());
     long fromRevision = last.map(backup -> backup.manifest().span().toRevision()).orElse(begun.getCheckpointRevision());
     Optional<HistoryBackups> earlier =
         HistoryBackups.group(known).stream().filter(group -> chain.isEmpty() && group.history().isPresent() && group.history().equals(history(begun))).findFirst();
-    int timeline = earlier.map(history -> DeltaBase.timeline(history, member, begun, started)).orElse(0);
+    int timeline = earlier.map(history -> DeltaBase.timeline(history, caughtUp, begun, started)).orElse(0);
     BackupManifest.Source source =
         new BackupManifest.Source(
             MemberIds.hex(begun.getHeader().getClusterId()), MemberIds.hex(begun.getHeader().getMemberId()), begun.getMemberName(),
@@ -320,10 +324,10 @@ final class BackupRun {
     running.log(fromIndex + 1, log);
     log.end();
     sentBytes.addAndGet(log.sentBytes());
-    Times times = times(begun, log, last, member.getLeader() != 0);
+    Times times = times(begun, log, last, hasLeader);
     Optional<PublishedBackup> end = earlier.filter(settings.continuous).map(history -> history.chains().getLast().getLast());
     if (end.isPresent() && Hole.opens(end.get().manifest().span(), fromIndex, times.from)) {
-      close(end.get(), running, started, member);
+      close(end.get(), running, started, hasLeader);
     }
     List<BackupManifest.Segment> segments = chain.isPresent() ? List.of() : segments(running);
     Optional<BackupManifest.State> state = chain.isPresent() ? Optional.empty() : Optional.of(state(running));
@@ -353,7 +357,7 @@ final class BackupRun {
   }
 
   /** The full backup's state is already frozen, so no checkpoint can come between the two backups. */
-  private void close(PublishedBackup end, RunningBackup running, Instant started, DescribeResponse member) throws IOException {
+  private void close(PublishedBackup end, RunningBackup running, Instant started, boolean hasLeader) throws IOException {
     Set<String> taken = known.stream().map(PublishedBackup::id).collect(Collectors.toSet());
     String id =
         Stream.iterate(started, time -> time.plusSeconds(1)).map(time -> ClusterBackupCommand.generatedId(time, PublishedBackup.CLOSING)).dropWhile(taken::contains).findFirst().orElseThrow();
@@ -363,7 +367,7 @@ final class BackupRun {
       delta.closes = Optional.of(DeltaBase.endingAt(known, end));
       try {
         DeltaBase.check(repository, delta.closes.get(), running);
-        repository.publish(delta.ship(running, delta.closes, started, member));
+        repository.publish(delta.ship(running, delta.closes, started, hasLeader));
       } catch (BackupException failed) {
         if (failed.reason() != Reason.DELTA_GAP && failed.reason() != Reason.SOURCE_UNAVAILABLE) {
           throw failed;

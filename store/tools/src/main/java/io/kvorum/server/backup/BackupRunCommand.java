@@ -9,6 +9,7 @@ import io.kvorum.server.backup.BackupMetricsFile.Gauge;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.BackupManifest;
+import io.kvorum.server.backup.repository.Chain;
 import io.kvorum.server.backup.repository.ChainSelector;
 import io.kvorum.server.backup.repository.Defect;
 import io.kvorum.server.backup.repository.FileErrorText;
@@ -36,14 +37,14 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * {@code kvorum backup run}: one run of a timer. It decides from the repository alone, so runs may
- * be missed, and those of several hosts may overlap.
+ * {@code kvorum backup run}: one run of a timer. It chooses its backup from the repository alone,
+ * so runs may be missed, and those of several hosts may overlap.
  *
  * <ol>
  *   <li>The metrics say that the run has not succeeded, which stays true if it hangs or is killed.
  *   <li>It takes a delta, or a full backup if one is due or the chain cannot be continued.
  *   <li>It verifies the new backup, unless a backup of its chain was verified recently.
- *   <li>It prunes the backups of this cluster.
+ *   <li>It prunes the backups of this cluster. In a large repository, most deltas leave that out.
  * </ol>
  *
  * <p>A step that fails ends the run, unless the destination's disk is full. Then the run gives up
@@ -55,6 +56,11 @@ import picocli.CommandLine.Option;
         "Does what a backup schedule needs now: it takes a full backup or a delta, verifies it if"
             + " that is due, and prunes old backups. Call it every few minutes from a timer.")
 public final class BackupRunCommand extends ClusterBackupCommand {
+  /** Pruning reads the whole repository. Up to so many backups, every run can afford that. */
+  private static final int SMALL_REPOSITORY = 1_000;
+
+  private static final FullSchedule PRUNING = new FullSchedule(Duration.ofHours(12));
+
   @Option(
       names = "--full-every",
       paramLabel = "DURATION",
@@ -85,6 +91,7 @@ public final class BackupRunCommand extends ClusterBackupCommand {
 
   private Optional<IOException> metricsFailure = Optional.empty();
   private Map<Gauge, Long> metrics = Map.of();
+  private Map<Gauge, Long> previousRun = Map.of();
 
   public BackupRunCommand(
       PrintStream out, PrintStream err, Map<String, String> environment, FailPoint failPoint) {
@@ -109,6 +116,8 @@ public final class BackupRunCommand extends ClusterBackupCommand {
   @Override
   protected JsonObject run() throws IOException {
     Instant now = now();
+    report(Map.of());
+    previousRun = metrics;
     reportStart();
     FullSchedule schedule = new FullSchedule(RetentionOptions.duration("--full-every", fullEvery));
     Duration verifyAfter = RetentionOptions.duration("--verify-every", verifyEvery);
@@ -154,7 +163,9 @@ public final class BackupRunCommand extends ClusterBackupCommand {
     public void run(Repository repository, PublishedBackup backup, JsonObject result)
         throws IOException {
       scope = all -> ChainSelector.clusterOf(all, backup);
+      Chain chain = repository.chain(backup);
       if (!retried
+          && chain.backups().size() == 1
           && metrics.getOrDefault(Gauge.LAST_SUCCESS, 0L) > 0
           && repository.backups().backups().size() == 1) {
         err.println(
@@ -163,9 +174,20 @@ public final class BackupRunCommand extends ClusterBackupCommand {
         report(Map.of(Gauge.LAST_FOUND_EMPTY, now().getEpochSecond()));
       }
       result.addProperty(
-          "verified", !verifyAfter.isZero() && verifyIfDue(repository, backup, verifyAfter));
+          "verified", !verifyAfter.isZero() && verifyIfDue(repository, chain, verifyAfter));
       report(Map.of(Gauge.LAST_SUCCESS, backup.manifest().completedAt().getEpochSecond()));
       plan.requireClockOfCluster(backup.manifest());
+      if (repository.listedBackups() > SMALL_REPOSITORY && !isPruningDue(chain)) {
+        int broken = metrics.getOrDefault(Gauge.BROKEN, 0L).intValue();
+        var nothing = new Repository.Collected(0, 0, 0, 0, now());
+        var skipped =
+            new Pruning.Result(
+                List.of(), List.of(), repository.listedBackups() + 1, 0, broken, nothing);
+        result.add("pruned", RetentionOptions.report(skipped, false, _ -> {}));
+        result.addProperty("pruningSkipped", true);
+        report(Map.of(Gauge.RUN_SUCCESS, 1L));
+        return;
+      }
       Pruning.Result pruned = new Pruning(repository, plan, now()).run(scope, grace, false);
       result.add("pruned", RetentionOptions.report(pruned, false, line -> tell("%s", line)));
       report(Map.of(Gauge.BROKEN, (long) pruned.broken(), Gauge.RUN_SUCCESS, 1L));
@@ -273,18 +295,29 @@ public final class BackupRunCommand extends ClusterBackupCommand {
     }
   }
 
+  /** Each host prunes in each period, and again after a failure, so that its alerts stay true. */
+  private boolean isPruningDue(Chain chain) {
+    if (chain.backups().size() == 1 || previousRun.getOrDefault(Gauge.RUN_SUCCESS, 1L) == 0) {
+      return true;
+    }
+    Instant previous = chain.backups().reversed().get(1).manifest().startedAt();
+    long seconds = previousRun.getOrDefault(Gauge.LAST_RUN, previous.getEpochSecond());
+    return PRUNING.isDue(Instant.EPOCH.plusMillis(seconds * 1_000), now());
+  }
+
   /** Returns whether it has verified the backup. */
-  private boolean verifyIfDue(Repository repository, PublishedBackup backup, Duration after)
+  private boolean verifyIfDue(Repository repository, Chain chain, Duration after)
       throws IOException {
-    Selection selection = Selection.of(repository, backup.id(), false, null, 0, null, err);
+    PublishedBackup backup = chain.last();
     Optional<Instant> last =
-        repository.verifiedAt(selection.chain().backups()).values().stream()
+        repository.verifiedAt(chain.backups()).values().stream()
             .filter(time -> time.isBefore(now().plus(PrunePlan.CLOCK_SKEW_MAX)))
             .max(Comparator.naturalOrder());
     if (last.isPresent() && last.get().plus(after).isAfter(now())) {
       report(Map.of(Gauge.LAST_VERIFIED, last.get().getEpochSecond()));
       return false;
     }
+    Selection selection = Selection.of(repository, backup.id(), false, null, 0, null, err);
     try {
       tell("%s", VerifyCommand.restore(repository, selection, scratch(), err, new JsonObject()));
     } catch (BackupException failed) {

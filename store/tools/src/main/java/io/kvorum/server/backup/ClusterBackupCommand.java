@@ -174,7 +174,7 @@ abstract class ClusterBackupCommand extends RepositoryCommand {
   private void describeChain(Repository repository, PublishedBackup backup, JsonObject json)
       throws IOException {
     if (backup.manifest().previous().isPresent()) {
-      json.addProperty("full", repository.chain(backup.id()).full().id());
+      json.addProperty("full", repository.chain(backup).full().id());
       return;
     }
     for (HistoryBackups history : HistoryBackups.group(repository.backups().backups())) {

@@ -1,7 +1,6 @@
 package io.kvorum.server.backup;
 
 import io.kvorum.protocol.v1.BackupBeginResponse;
-import io.kvorum.protocol.v1.DescribeResponse;
 import io.kvorum.raft.Entry;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
@@ -113,17 +112,17 @@ final class DeltaBase {
   /**
    * Returns the timeline of a full backup. It is a new one if the backup would otherwise seem older
    * than an existing one: the disks were rolled back, or only a wrong clock tells the two apart. A
-   * member without a leader may really be outdated.
+   * member that has not caught up may really be outdated.
    */
   static int timeline(
-      HistoryBackups history, DescribeResponse member, BackupBeginResponse begun, Instant now) {
+      HistoryBackups history, boolean caughtUp, BackupBeginResponse begun, Instant now) {
     BackupManifest full = history.chains().getLast().getFirst().manifest();
     BackupManifest.Span end = history.backups().getLast().manifest().span();
     boolean seemsOlder =
         begun.getTerm() < end.term()
-            || Math.max(member.getLastIndex(), begun.getIndex()) < end.toIndex()
+            || begun.getIndex() < end.toIndex()
             || (begun.getIndex() == full.span().toIndex() && full.completedAt().isAfter(now));
-    return full.source().timeline() + (seemsOlder && member.getLeader() != 0 ? 1 : 0);
+    return full.source().timeline() + (seemsOlder && caughtUp ? 1 : 0);
   }
 
   private static Entry memberEntry(RunningBackup running, long index, String backup)

@@ -10,6 +10,8 @@ import io.kvorum.client.Connection;
 import io.kvorum.client.ConnectionLimits;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.TransportErrors;
+import io.kvorum.protocol.etcdserverpb.ClusterGrpc;
+import io.kvorum.protocol.etcdserverpb.MemberListRequest;
 import io.kvorum.protocol.v1.AdminGrpc;
 import io.kvorum.protocol.v1.BackupGrpc;
 import io.kvorum.protocol.v1.DescribeRequest;
@@ -94,6 +96,16 @@ final class Source implements AutoCloseable {
     DescribeResponse facts = made(channel -> AdminGrpc.newBlockingStub(channel).withDeadlineAfter(callSeconds, TimeUnit.SECONDS).describe(DescribeRequest.getDefaultInstance()));
     responded = true;
     return facts;
+  }
+
+  /** Returns whether a linearizable read has confirmed that the member has applied all that was committed. */
+  boolean catchUp() {
+    try {
+      made(channel -> ClusterGrpc.newBlockingStub(channel).withDeadlineAfter(callSeconds, TimeUnit.SECONDS).memberList(MemberListRequest.newBuilder().setLinearizable(true).build()));
+      return true;
+    } catch (IOException unconfirmed) {
+      return false;
+    }
   }
 
   /** What a single call answers, which takes no longer than that. */

@@ -99,6 +99,11 @@ class RolledBackDiskTest {
     }
     try (var member = address.start(temp.resolve("b"))) {
       put(member, "new", 1);
+      // The proxy forwards no linearizable read, so this member might only lag.
+      try (BackupProxy lagging = new BackupProxy(member.channel(), _ -> {})) {
+        world.run(0, "backup", "--endpoints=" + lagging.url());
+      }
+      assertThat(restore(0, "--latest").get("id").getAsString()).isEqualTo("old");
       assertThat(backup(0, "new", "full").get("version").getAsString()).doesNotContain("timeline");
       backup(0, "newer", "full");
       assertThat(backup(0, "delta", "delta").get("previous").getAsString()).isEqualTo("newer");

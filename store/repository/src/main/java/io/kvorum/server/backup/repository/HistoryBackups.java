@@ -65,8 +65,7 @@ public record HistoryBackups(
   public boolean isContinuous() {
     return backups.stream()
         .filter(backup -> !backup.isClosing())
-        .anyMatch(
-            backup -> backup.manifest().previous().isPresent() || backup.id().contains("Z-run-"));
+        .anyMatch(backup -> backup.manifest().previous().isPresent() || backup.isOfTimer());
   }
 
   /** Returns the history id, or the empty string. */

@@ -28,12 +28,12 @@ final class ManifestListing {
     for (int attempt = 1; ; attempt++) {
       List<StoredObject> listed =
           store.list(Manifests.PREFIX).stream().filter(Manifests::isManifest).toList();
-      Set<String> omitted = new TreeSet<>(expected);
+      Set<String> omitted = new HashSet<>(expected);
       for (StoredObject object : listed) {
         omitted.remove(object.name());
         expected.add(object.name());
       }
-      Optional<String> existing = firstExisting(omitted);
+      Optional<String> existing = firstExisting(new TreeSet<>(omitted));
       if (existing.isEmpty()) {
         return listed;
       }
@@ -66,6 +66,10 @@ final class ManifestListing {
   /** Returns whether the last listing has shown a manifest. */
   boolean shows(String name) {
     return expected.contains(name);
+  }
+
+  int size() {
+    return expected.size();
   }
 
   /** Notes that this process has deleted a manifest. */

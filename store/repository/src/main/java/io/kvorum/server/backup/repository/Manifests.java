@@ -57,6 +57,9 @@ public final class Manifests {
   /** The entries of so many bytes of manifests stay in memory. The others become an {@link UncachedList}. */
   private static final int CACHED_BYTES_MAX = 32 << 20;
 
+  /** Up to this size, the entries take little more memory than the rest of a manifest, which stays anyway. */
+  private static final int ALWAYS_CACHED_BYTES = 4 << 10;
+
   private static final Pattern NAME = Pattern.compile("(?:backups/|deleted/(?:[0-9]+/)?)([^/]+)\\.json");
 
   /** So many manifests are read before the search for a chain looks at them. */
@@ -69,6 +72,9 @@ public final class Manifests {
 
   /** What was read: a manifest is written once, so an object that looks the same is the same. */
   private final Map<StoredObject, PublishedBackup> read = new ConcurrentHashMap<>();
+
+  private final Set<Long> catalogDays = new HashSet<>();
+  private boolean updatesCatalog;
 
   private final AtomicLong cachedBytes = new AtomicLong();
   private final long bytesMax = Math.min(BYTES_MAX, Runtime.getRuntime().maxMemory() / HEAP_SHARE >> 20 << 20);
@@ -269,7 +275,7 @@ public final class Manifests {
   }
 
   private void cache(StoredObject object, PublishedBackup backup) {
-    if (cachedBytes.addAndGet(object.bytes()) <= CACHED_BYTES_MAX) {
+    if (object.bytes() <= ALWAYS_CACHED_BYTES || cachedBytes.addAndGet(object.bytes()) <= CACHED_BYTES_MAX) {
       read.put(object, backup);
       return;
     }
@@ -323,10 +329,15 @@ public final class Manifests {
 
   Chain chain(String id) throws IOException {
     // A deletion begins at the end of a chain, so only the last manifest is read again.
+    return chain(require(id));
+  }
+
+  Chain chain(PublishedBackup last) throws IOException {
+    String id = last.id();
     Map<String, PublishedBackup> byHash = new HashMap<>();
     read.values().forEach(backup -> byHash.put(backup.sha256(), backup));
     List<PublishedBackup> path = new ArrayList<>();
-    for (PublishedBackup at = find(id).orElse(null); at != null; at = at.manifest().previous().map(previous -> byHash.get(previous.sha256())).orElse(null)) {
+    for (PublishedBackup at = last; at != null; at = at.manifest().previous().map(previous -> byHash.get(previous.sha256())).orElse(null)) {
       path.add(at);
     }
     return Chain.endingAt(reachesFull(path, id) ? path : backTo(_ -> id).backups(), id);
@@ -339,7 +350,7 @@ public final class Manifests {
     Instant now = settings.clock().instant();
     int future = (int) objects.stream().filter(object -> object.modified().isAfter(now)).count();
     for (int count = future + BATCH; count < objects.size(); count += Math.max(BATCH, count / 4)) {
-      Listing listing = load(objects.subList(0, count));
+      Listing listing = load(objects.subList(0, count), objects);
       // Equal times do not tell which manifest is the newest.
       boolean restIsOlder = objects.get(count).modified().isBefore(objects.get(future).modified());
       if (restIsOlder && !listing.backups().isEmpty() && reachesFull(listing.backups(), chosen.apply(listing.backups()))) {
@@ -359,7 +370,51 @@ public final class Manifests {
     return at != null;
   }
 
+  /** Only backups write the catalog, because the other commands may have to change nothing. */
+  void updateCatalog() {
+    updatesCatalog = true;
+  }
+
+  /** Reads a manifest for the catalog, which must not keep a bad response. */
+  Optional<byte[]> intactDocument(StoredObject object) throws IOException {
+    Optional<byte[]> document = open(object.name(), (_, in) -> in.readNBytes((int) object.bytes() + 1));
+    return document.isPresent() && document.get().length == object.bytes() && cacheIfIntact(object, document.get()) ? document : Optional.empty();
+  }
+
+  private boolean cacheIfIntact(StoredObject object, byte[] document) throws IOException {
+    try {
+      cache(object, decode(object.name(), new ByteArrayInputStream(document)));
+      return true;
+    } catch (ContentCorruptException damaged) {
+      return false;
+    }
+  }
+
+  private void readCatalog(List<StoredObject> wanted, List<StoredObject> listed) throws IOException {
+    List<Long> unread = wanted.stream().map(ManifestCatalog::day).filter(catalogDays::add).toList();
+    Map<Long, List<StoredObject>> byDay = unread.isEmpty() ? Map.of() : ManifestCatalog.byDay(listed);
+    List<List<StoredObject>> days = unread.stream().map(byDay::get).filter(day -> day != null && day.size() >= ManifestCatalog.BATCH).toList();
+    if (days.isEmpty()) {
+      return;
+    }
+    ManifestCatalog catalog = new ManifestCatalog(store, this);
+    for (List<StoredObject> day : days) {
+      for (var copy : catalog.read(day, updatesCatalog).entrySet()) {
+        if (!read.containsKey(copy.getKey())) {
+          cacheIfIntact(copy.getKey(), copy.getValue());
+        }
+      }
+    }
+  }
+
   private Listing load(List<StoredObject> objects) throws IOException {
+    return load(objects, objects);
+  }
+
+  private Listing load(List<StoredObject> objects, List<StoredObject> listed) throws IOException {
+    if (store instanceof Bucket) {
+      readCatalog(objects, listed);
+    }
     Map<String, String> damaged = new TreeMap<>();
     List<StoredObject> unread = objects.stream().filter(object -> !read.containsKey(object)).toList();
     forEach(unread, this::remedy, this::cache).forEach((name, why) -> damaged.put(idOf(name).orElseThrow(), why));

@@ -84,12 +84,34 @@ public record PrunePlan(
           .max(BackupOrder.BY_CLOCK)
           .ifPresent(covered::add);
     }
+    Instant confirmed =
+        confirmedTime(backups.stream().filter(future.negate()).toList(), completed, now);
     return ChainRetention.deletable(
         chains,
         backups.stream().filter(usable.and(future.negate())).toList(),
         backup -> historyOf.get(backup.id()),
         List.of(backup -> verified.contains(backup.id())),
-        exempt.or(covered::contains).or(backup -> policy.coversAge(completed.apply(backup), now)));
+        exempt
+            .or(covered::contains)
+            .or(backup -> policy.coversAge(completed.apply(backup), confirmed)));
+  }
+
+  /**
+   * Returns the time from which ages count. A pause before a run of the timer may be a jump of the
+   * clock, so it counts only after a day.
+   */
+  private static Instant confirmedTime(
+      List<PublishedBackup> backups, Function<PublishedBackup, Instant> completed, Instant now) {
+    for (int i = 1; i < backups.size(); i++) {
+      Instant before = completed.apply(backups.get(i - 1));
+      Instant after = completed.apply(backups.get(i));
+      if (backups.get(i).isOfTimer()
+          && after.isAfter(now.minus(Duration.ofDays(1)))
+          && after.isAfter(before.plus(CLOCK_SKEW_MAX))) {
+        return before;
+      }
+    }
+    return now;
   }
 
   /**

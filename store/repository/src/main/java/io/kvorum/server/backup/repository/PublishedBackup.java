@@ -15,6 +15,10 @@ public record PublishedBackup(BackupManifest manifest, String sha256, String uri
     return manifest.previous().isPresent() && id().endsWith("Z-" + CLOSING);
   }
 
+  boolean isOfTimer() {
+    return id().contains("Z-run-");
+  }
+
   public String id() {
     return manifest.id();
   }

@@ -30,6 +30,7 @@ import java.util.concurrent.ConcurrentHashMap;
  *   verified/ mismatched/  results of scheduled verifications ({@link Verifications})
  *   deferred/ reused/      markers in buckets that lock objects ({@link DeferredDeletions}, {@link ReuseMarkers})
  *   published/ held/       lists of files, for the case that manifests are missing ({@link MissingManifests})
+ *   catalog/               copies of each day's manifests, in buckets ({@link ManifestCatalog})
  * </pre>
  *
  * <p>HEX is the SHA-256 of the content, after its compression if it has one ({@link ZstdBlocks}); in encrypted repositories HMAC-SHA-256 of that digest under a key of its own, so that names tell nothing about content.
@@ -74,6 +75,9 @@ public final class Repository implements AutoCloseable {
 
   /** Each one holds up to 18 MiB of buffers. */
   private static final int PARALLEL_READS = 4;
+
+  /** For so few objects, a request for each costs less than the listing of a month's deltas. */
+  private static final int FOUND_SINGLY_MAX = 8;
 
   private final ObjectStore store;
   private final Optional<EncryptionKey> key;
@@ -138,11 +142,14 @@ public final class Repository implements AutoCloseable {
             }
             RepositoryFile created = RepositoryFile.create(key, compressNew || there.filter(RepositoryFile::compressed).isPresent(), settings.random(), settings.clock().instant());
             store.putUnlessLocked(RepositoryFile.NAME, Content.of(created.encode()));
+            // Another process may have made it at the same time, and the last one stays.
+            there = Optional.of(require(store));
           }
-          // Read in any case: another process may have made it at the same time, and the last one stays.
-          RepositoryFile file = require(store);
+          RepositoryFile file = there.get();
           file.check(key);
-          return new Repository(store, file, key, settings);
+          Repository repository = new Repository(store, file, key, settings);
+          repository.manifests.updateCatalog();
+          return repository;
         });
   }
 
@@ -524,7 +531,7 @@ public final class Repository implements AutoCloseable {
   /** The objects that the manifest names, each there and as large as it must be. */
   private List<StoredObject> requireObjects(BackupManifest manifest) throws IOException {
     Map<String, Long> wanted = Manifests.sizes(manifest);
-    Map<String, StoredObject> there = manifests.objects(manifest);
+    Map<String, StoredObject> there = wanted.size() <= FOUND_SINGLY_MAX ? new HashMap<>() : manifests.objects(manifest);
     for (Map.Entry<String, Long> object : wanted.entrySet()) {
       if (!there.containsKey(object.getKey())) {
         store.find(object.getKey()).ifPresent(unlisted -> there.put(unlisted.name(), unlisted));
@@ -549,8 +556,8 @@ public final class Repository implements AutoCloseable {
   }
 
   /** Returns the chain that ends with a backup. */
-  public Chain chain(String id) throws IOException {
-    return manifests.chain(id);
+  public Chain chain(PublishedBackup last) throws IOException {
+    return manifests.chain(last);
   }
 
   /**
@@ -603,6 +610,11 @@ public final class Repository implements AutoCloseable {
   /** The newest chain and perhaps some more backups, the oldest first. */
   public Listing recentBackups() throws IOException {
     return manifests.recent();
+  }
+
+  /** Returns how many manifests the last listing has shown, without a request. */
+  public int listedBackups() {
+    return manifests.listing().size();
   }
 
   /** All backups, the oldest first. */

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Takes backups and objects away.
@@ -181,17 +182,13 @@ final class Retention {
 
   /** Those that go on from it, and from these: the last ones first. */
   private static List<String> dependents(Listing listing, String id) {
+    Map<String, List<PublishedBackup>> after =
+        listing.backups().stream().collect(Collectors.groupingBy(backup -> backup.manifest().previous().map(BackupManifest.Previous::id).orElse("")));
     List<String> next = List.of(id);
     List<String> found = new ArrayList<>();
     Set<String> seen = new HashSet<>(next);
     while (!next.isEmpty()) {
-      List<String> from = next;
-      next =
-          listing.backups().stream()
-              .filter(backup -> backup.manifest().previous().filter(previous -> from.contains(previous.id())).isPresent())
-              .map(PublishedBackup::id)
-              .filter(seen::add)
-              .toList();
+      next = next.stream().flatMap(each -> after.getOrDefault(each, List.of()).stream()).map(PublishedBackup::id).filter(seen::add).toList();
       found.addAll(0, next);
     }
     return found;
@@ -301,6 +298,7 @@ final class Retention {
       ParallelRequests.forEach(store, expired, store::deleteUnlessLocked);
       new Verifications(store).forgetDeleted(manifests);
     }
+    new ManifestCatalog(store, manifests).removeUnused();
     reused.removeExpired();
     damage.retain(objects);
     return new Collected(count, bytes, store.removePartial(before), waitingBytes, waitingUntil);

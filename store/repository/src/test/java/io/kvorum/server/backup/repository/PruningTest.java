@@ -366,6 +366,22 @@ class PruningTest {
   }
 
   @Test
+  void aJumpOfAllClocksAgesNoBackupUntilTheTimerHasRunForADay() throws IOException {
+    days(1, 3);
+    PrunePlan week =
+        new PrunePlan(
+            new RetentionPolicy(0, Optional.of(Duration.ofDays(7))),
+            UnaryOperator.identity(),
+            true);
+    for (int hour = 0; hour <= 24; hour++) {
+      long ordinal = 365 * DAY + hour * DAY / 24;
+      now = Backups.time(ordinal * 10 + 60);
+      full("20270101T000000Z-run-%04d".formatted(hour + 1), ordinal);
+      assertThat(prune(week, false).deleted()).as("hour %d", hour).hasSize(hour < 24 ? 0 : 6);
+    }
+  }
+
+  @Test
   void theBackupWithTheLatestDataStaysAlthoughItsClockWasBehind() throws IOException {
     days(1, 2);
     Repository repository = open();
