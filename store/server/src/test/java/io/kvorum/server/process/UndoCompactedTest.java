@@ -159,4 +159,21 @@ class UndoCompactedTest {
     assertThat(world.values("p/", 0)).hasToString("{p/a=1, p/b=2}");
     assertThat(temp.toFile().list()).containsOnly("member", "backups");
   }
+
+  @Test
+  void aClusterWhoseIdBeginsWithZeroRecognizesItsBackups() throws Exception {
+    stop();
+    // The id depends on this URL, which a single member never dials.
+    String peer = "http://127.0.0.1:24731";
+    world =
+        new UndoWorld(
+            temp.resolve("zero"),
+            "--initial-advertise-peer-urls=" + peer,
+            "--initial-cluster=m0=" + peer);
+    assertThat(world.delete("none").getHeader().getClusterId() >>> 60).isZero();
+    backUp("full");
+    long good = putAndDelete("good");
+    world.compact();
+    assertRestores(fromBackup + " --rev=" + good, "good");
+  }
 }

@@ -30,6 +30,7 @@ import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.health.HealthCheckRequest;
 import io.kvorum.protocol.health.HealthGrpc;
+import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.config.GoSyntax;
 import io.kvorum.server.tls.ClientChannels;
 import java.io.IOException;
@@ -126,7 +127,7 @@ public final class Session implements AutoCloseable {
   public Identity pin(KeyRange range) throws IOException, InterruptedException {
     long clusterId = header(range).getClusterId();
     historyChangesMax = history.id().isEmpty() ? Long.MAX_VALUE : history.changes();
-    return new Identity("%016x".formatted(clusterId), history.id());
+    return new Identity(MemberIds.hex(clusterId), history.id());
   }
 
   private Channel tracked(Channel channel) {
