@@ -40,7 +40,7 @@ import java.util.stream.Collectors;
 /** What wakes the reconciler, and the caches behind it. Pods and claims are watched by label, so that nobody else's are kept. */
 public final class Informers implements Caches {
   /** The objects in one response to a list. */
-  public static final long PAGE = 250;
+  public static final long PAGE = 100;
 
   /** Of these, the operator needs to know only whether they have changed. */
   static final List<Class<? extends HasMetadata>> APPLIED = List.of(Service.class, PodDisruptionBudget.class, ConfigMap.class, NetworkPolicy.class);

@@ -2,7 +2,9 @@ package io.kvorum.operator;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonIncludeProperties;
+import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.util.JsonRecyclerPools;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
@@ -76,7 +78,9 @@ public final class ReducedObjects {
   }
 
   private static ObjectMapper mapper(boolean keepsManagers) {
-    return new ObjectMapper()
+    // By default, each of the hundreds of reconcile threads would keep buffers of its own.
+    return new ObjectMapper(
+            JsonFactory.builder().recyclerPool(JsonRecyclerPools.newBoundedPool(8)).build())
         .registerModule(new SimpleModule().addDeserializer(String.class, new Interned()))
         .addMixIn(keepsManagers ? ManagedFieldsEntry.class : ObjectMeta.class, Unmanaged.class);
   }

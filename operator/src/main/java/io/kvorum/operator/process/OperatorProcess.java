@@ -6,6 +6,7 @@ import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.RequestConfigBuilder;
 import io.fabric8.kubernetes.client.extended.leaderelection.LeaderCallbacks;
 import io.javaoperatorsdk.operator.Operator;
+import io.javaoperatorsdk.operator.api.config.Cloner;
 import io.javaoperatorsdk.operator.api.config.ControllerConfigurationOverrider;
 import io.javaoperatorsdk.operator.api.config.LeaderElectionConfiguration;
 import io.javaoperatorsdk.operator.monitoring.micrometer.MicrometerMetrics;
@@ -25,6 +26,8 @@ import io.kvorum.operator.UserInformers;
 import io.kvorum.operator.WorkloadInformers;
 import io.kvorum.operator.WorkloadReconciler;
 import io.kvorum.operator.console.kubernetes.KubernetesConsole;
+import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.engine.ClusterEngine;
 import io.kvorum.operator.inject.AgentRepair;
@@ -178,6 +181,13 @@ public final class OperatorProcess {
         override -> {
           override.withKubernetesClient(client).withCloseClientOnStop(false).withExecutorService(acting).withMetrics(MicrometerMetrics.withoutPerResourceMetrics(metrics));
           override.withCacheSyncTimeout(Duration.ofMinutes(10));
+          override.withResourceCloner(new Cloner() {
+            /** Once a cluster has its finalizer, neither the SDK nor a reconciler changes the object that it is given. */
+            @Override
+            public <R extends HasMetadata> R clone(R object) {
+              return object instanceof KvorumCluster && object.hasFinalizer(Api.FINALIZER) ? object : client.getKubernetesSerialization().clone(object);
+            }
+          });
           if (!settings.leaseNamespace().isEmpty()) {
             boolean exits = false; // Leadership ends a process that has lost its lease; the elector would also cut off one that is stopped in order
             override.withLeaderElectionConfiguration(

@@ -6,6 +6,8 @@ import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 
 /**
  * Tells where the status of a backup comes from. The operator has either taken the backup, or has
@@ -72,6 +74,12 @@ public final class Provenance {
   }
 
   static boolean isFuture(String moment, Instant at) {
+    // Each idle check asks this about every backup, and parsing is slow. Dates sort as texts.
+    if (moment.startsWith("2")
+        && moment.endsWith("Z")
+        && moment.compareTo(LocalDate.ofInstant(at, ZoneOffset.UTC).toString()) < 0) {
+      return false;
+    }
     return Api.time(moment).filter(time -> time.isAfter(at.plus(CLOCK_SKEW))).isPresent();
   }
 

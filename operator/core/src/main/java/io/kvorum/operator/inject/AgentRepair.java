@@ -117,6 +117,9 @@ public final class AgentRepair {
 
   /** Evicts at most one pod, and returns a sentence for each workload that lacks an agent. */
   public List<String> pass(Observed seen) {
+    if (attempts.isEmpty() && checks.isEmpty() && !anyFaulty(seen.pods(), seen.now())) {
+      return List.of();
+    }
     Map<Workload, List<Pod>> workloads =
         seen.pods().stream()
             .filter(pod -> entitled(pod, seen.cluster()))
@@ -171,6 +174,11 @@ public final class AgentRepair {
                 asked.cluster().equals(ref)
                     && Verdict.of(asked, cluster.getSpec().injection()) instanceof Verdict.Granted)
         .isPresent();
+  }
+
+  /** Whether any of these pods lacks a working agent. */
+  public static boolean anyFaulty(List<Pod> pods, Instant now) {
+    return !faulty(pods, now).isEmpty();
   }
 
   /** Pods that serve nobody come first, because a budget allows their eviction soonest. */

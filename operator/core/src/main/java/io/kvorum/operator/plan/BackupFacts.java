@@ -82,10 +82,16 @@ public final class BackupFacts {
     String first = usable.stream().filter(backup -> backup.known().artefact().previous().isEmpty()).map(backup -> backup.known().completedAt())
         .findFirst().orElse("");
     BackupSpec spec = situation.spec().backup();
-    Long lag = spec == null || !spec.continuous() || situation.spec().hibernated() ? null : age(situation, restorable.get()).toMinutes() * 60;
+    Long lag = spec == null || !spec.continuous() || situation.spec().hibernated() ? null : lagSeconds(age(situation, restorable.get()), spec);
     return new KvorumClusterStatus.Backup(
         newest.completedAt(), verified.map(backup -> backup.known().verification()).map(one -> one.at()).orElse(""), first, newest.artefact().toRevision(), lag,
         verified.map(backup -> backup.getMetadata().getName()).orElse(""), verified.map(Chains::revision).orElse(null));
+  }
+
+  /** Each step costs a write of the status, so the steps are five minutes long until the next delta is due. */
+  private static long lagSeconds(Duration age, BackupSpec spec) {
+    long step = age.compareTo(spec.delta().every()) < 0 ? 300 : 60;
+    return age.toSeconds() / step * step;
   }
 
   private static Duration age(Situation situation, KvorumBackup backup) {

@@ -40,7 +40,7 @@ public final class Situation {
   private final List<MemberView> members;
   private final Optional<Leader> leader;
   private final List<KvorumBackup> backups;
-  private final Predicate<KvorumBackup> restorableBackups;
+  private Predicate<KvorumBackup> restorableBackups;
   private final boolean idle;
 
   public Situation(Observation observation) {
@@ -54,7 +54,6 @@ public final class Situation {
     this.leader = agree();
     this.backups = Chains.inLogOrder(observation.backups().all().stream()
         .filter(backup -> backup.getSpec().clusterRef().equals(observation.cluster().getMetadata().getName())).sorted(Chains.BY_AGE).toList());
-    this.restorableBackups = new Chains(backups).restorable();
   }
 
   private static List<MemberView> view(Observation observation) {
@@ -210,6 +209,9 @@ public final class Situation {
   }
 
   Predicate<KvorumBackup> restorableBackups() {
+    if (restorableBackups == null) {
+      restorableBackups = new Chains(backups).restorable();
+    }
     return restorableBackups;
   }
 

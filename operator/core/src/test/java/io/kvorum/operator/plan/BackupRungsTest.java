@@ -323,6 +323,16 @@ class BackupRungsTest {
   }
 
   @Test
+  void theLagOfPunctualDeltasDoesNotChangeTheStatusEachMinute() {
+    Scene scene = Scene.of(3).spec("backup", Map.of("destination", Map.of("s3", Map.of("bucket", "b")), "delta", Map.of("enabled", true, "interval", "10m")));
+    Map.of(1, 0L, 4, 0L, 9, 300L, 11, 660L).forEach((minutes, lag) -> {
+      scene.backups.clear();
+      scene.backup("a", ended("Completed", Duration.ofMinutes(minutes), 10));
+      assertThat(scene.written().backup().deltaLagSeconds()).isEqualTo(lag);
+    });
+  }
+
+  @Test
   void backupsAreTooOldWhenDeltasOrAScheduleWantMore() {
     Scene scene = scene(3);
     scene.backup("a", ended("Completed", Duration.ofHours(30), 10));

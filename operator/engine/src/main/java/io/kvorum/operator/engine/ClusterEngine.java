@@ -13,10 +13,13 @@ import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.observe.LongWork;
 import io.kvorum.operator.observe.Observation;
+import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import io.kvorum.operator.observe.Unsupported;
 import io.kvorum.operator.plan.Draft;
+import io.kvorum.operator.plan.MoveState;
 import io.kvorum.operator.plan.Plan;
+import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.RevisionTrials;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.runtime.ClusterRuntime;
@@ -41,7 +44,8 @@ import java.util.function.Function;
  * <p>What must be known after a crash is written before anything is done: member statuses, the cluster's status with the procedure under way, operations,
  * events; the action comes last. A write that fails ends the pass. Everything is read anew by the next pass, so a pass that ended anywhere is finished by it.
  *
- * <p>After a pass that had nothing to do, the next one asks the members and plans from caches. If it finds anything different, it starts again with fresh reads.
+ * <p>After a pass that had nothing to do, the next one asks the members and plans from caches, unless the cluster is healthy and has the same {@link IdleInputs}.
+ * If the plan or the status differs, it starts again with fresh reads.
  */
 public final class ClusterEngine {
   private final ClusterRuntime runtime;
@@ -62,6 +66,7 @@ public final class ClusterEngine {
 
   /** What the last pass found, if it had nothing to do. */
   private Optional<Findings> idle = Optional.empty();
+  private IdleInputs lastInputs;
 
   private record Findings(Outcome outcome, Map<String, KvorumMemberStatus> members, List<Set<String>> certificates, Optional<Boolean> auth) {}
 
@@ -107,11 +112,28 @@ public final class ClusterEngine {
   public Outcome pass() {
     Optional<Findings> last = idle;
     idle = Optional.empty();
-    if (last.isPresent() && runtime.unchangedSurroundings().map(this::observe).flatMap(seen -> findings(seen, planner.apply(seen))).equals(last)) {
+    if (last.isPresent() && runtime.unchangedSurroundings().filter(around -> stillHold(last.get(), around)).isPresent()) {
       idle = last;
       return last.get().outcome();
     }
     return freshPass();
+  }
+
+  private boolean stillHold(Findings last, Observation around) {
+    StoreState answers = store.observeIdle(runtime.endpoints());
+    IdleInputs before = lastInputs;
+    lastInputs = IdleInputs.of(around, answers);
+    if (lastInputs.equals(before) && waitsForNothing(last.outcome())) {
+      return true;
+    }
+    Observation seen = observe(around, answers);
+    return findings(seen, planner.apply(seen)).equals(Optional.of(last));
+  }
+
+  /** Any other cluster may wait for a timeout, such as that for healing. */
+  private static boolean waitsForNothing(Outcome last) {
+    return last.status().reason("Ready").equals("AllHealthy") && last.plan().progress().reason() == Reason.STABLE && last.plan().memory().leaderMoveSince().isEmpty()
+        && last.status().standby() == null && MoveState.of(last.status()).filter(MoveState::isPending).isEmpty();
   }
 
   /** Returns nothing unless the cluster is at rest. It changes nothing. */
@@ -134,7 +156,8 @@ public final class ClusterEngine {
     if (unsupported.isPresent()) {
       return leaveAlone(around, unsupported.get());
     }
-    Observation before = withTrial(observe(around));
+    StoreState answers = store.observe(runtime.endpoints());
+    Observation before = withTrial(observe(around, answers));
     runtime.applyBase(before);
     Observation seen = before.withCertificates(runtime.certificates());
     progress.reached("base-applied");
@@ -146,6 +169,7 @@ public final class ClusterEngine {
         expectedWait.end();
       }
       idle = findings(seen, plan);
+      idle.ifPresent(_ -> lastInputs = IdleInputs.of(seen, answers));
       return new Outcome(plan, "", written.getStatus());
     }
     String failure = "";
@@ -189,11 +213,11 @@ public final class ClusterEngine {
     return new Outcome(new Draft(new Situation(seen)).finish("Unsupported"), "", status);
   }
 
-  private Observation observe(Observation around) {
+  private Observation observe(Observation around, StoreState answers) {
     var operations = around.operations().stream().filter(operation -> Unsupported.in(operation).isEmpty()).toList();
     Observation seen = new Observation(
         around.at(), around.cluster(), around.members(), around.pods(), around.claims(), around.nodes(), operations, around.data(), around.backups(),
-        runtime.recognise(store.observe(runtime.endpoints())), around.facts(), around.inventory()).withPlacement(around.placement());
+        runtime.recognise(answers), around.facts(), around.inventory()).withPlacement(around.placement());
     Map<String, LongWork.Advance> advances = tracker.update(new Situation(seen), runtime::metricsUrls);
     return seen.withWork(new LongWork(advances, runtime.inspectionProblems(), tracker.unrepaired()));
   }

@@ -89,10 +89,19 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
   }
 
   @Override
+  public StoreState observeIdle(List<Endpoint> members) {
+    return observe(members, true);
+  }
+
+  @Override
   public StoreState observe(List<Endpoint> members) {
+    return observe(members, false);
+  }
+
+  private StoreState observe(List<Endpoint> members, boolean idle) {
     keepOnly(members);
     Optional<StandbyReport.Call> call = standbyCalls.last();
-    StoreState seen = observer.observe(members);
+    StoreState seen = observer.observe(members, idle);
     return seen.withComparison(comparisons.last()).withStandby(new StandbyReport(seen.standby().leader(), seen.standby().details(), call));
   }
 

@@ -21,6 +21,11 @@ public interface StoreAdmin {
   /** Asks all members at the same time, and one linearizable member list and the alarms of whichever answers first; takes at most five seconds without a login. Never throws. */
   StoreState observe(List<Endpoint> members);
 
+  /** As {@link #observe} with fewer calls, to confirm that there is nothing to do. It may leave out the members' error texts, and the comparison of their own member lists. */
+  default StoreState observeIdle(List<Endpoint> members) {
+    return observe(members);
+  }
+
   /** Asks members for their progress. Both maps are by member name, and the first has the URLs of their metrics ports. */
   default Map<String, ProgressReport> progress(Map<String, String> urls) {
     return Map.of();

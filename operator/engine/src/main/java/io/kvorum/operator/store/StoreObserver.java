@@ -10,6 +10,7 @@ import io.kvorum.operator.observe.StoreState.ClockReading;
 import io.kvorum.operator.observe.StoreState.ListedMember;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import io.kvorum.operator.observe.StoreState.MemberList;
+import io.kvorum.operator.quota.QuotaState;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
 import io.kvorum.protocol.etcdserverpb.AlarmMember;
 import io.kvorum.protocol.etcdserverpb.ClusterGrpc;
@@ -55,21 +56,27 @@ final class StoreObserver {
 
   private final GrpcStoreAdmin store;
   private final Clock clock;
+  private volatile Settings settings = Settings.UNKNOWN;
+
+  /** Only a log entry can change these. The position has each member's history and applied index from before they were read. */
+  private record Settings(List<String> position, Optional<Boolean> authEnabled, QuotaState quotas) {
+    static final Settings UNKNOWN = new Settings(List.of(), Optional.empty(), new QuotaState.Unknown());
+  }
 
   StoreObserver(GrpcStoreAdmin store, Clock clock) {
     this.store = store;
     this.clock = clock;
   }
 
-  StoreState observe(List<Endpoint> members) {
+  StoreState observe(List<Endpoint> members, boolean idle) {
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       Map<String, String> failures = new HashMap<>();
-      List<Answer> answers = all(threads, members, this::answer, (member, e) -> failures.put(member.member(), CallFailure.describe(member, e)));
+      List<Answer> answers = all(threads, members, member -> answer(member, idle), (member, e) -> failures.put(member.member(), CallFailure.describe(member, e)));
       if (answers.isEmpty()) {
         return new StoreState(List.of(), Optional.empty(), List.of(), Optional.empty(), Optional.empty(), failures);
       }
       List<Endpoint> first =
-          answers.stream().sorted(Comparator.comparing(answer -> !answer.leads())).limit(LISTS).map(Answer::endpoint).toList();
+          answers.stream().sorted(Comparator.comparing(answer -> !answer.leads())).limit(idle ? 1 : LISTS).map(Answer::endpoint).toList();
       long clusterId = answers.getFirst().answer().clusterId();
       Optional<Listing> listing = all(threads, first, member -> new Listing(member, store.members(member)), (member, e) -> {}).stream().findFirst();
       Optional<MemberList> list = listing.map(found -> new MemberList(clusterId, found.members().stream().map(StoreObserver::listed).toList()));
@@ -78,11 +85,19 @@ final class StoreObserver {
       // A member that lags could still report the state from before a promotion.
       StandbyReport standby = answers.stream().filter(answer -> answer.leads() && list.isPresent())
           .max(Comparator.comparingLong(answer -> answer.answer().term())).map(Answer::standby).orElse(StandbyReport.UNKNOWN);
+      Settings read = listing.map(found -> settings(found.endpoint(), answers, idle)).orElse(Settings.UNKNOWN);
+      settings = read;
       return new StoreState(
-          answers.stream().map(Answer::answer).toList(), list, alarms, listing.map(Listing::endpoint).flatMap(this::authEnabled), Optional.empty(), failures,
-          standby, store.quotas().quotas(listing.map(Listing::endpoint).stream().toList()),
+          answers.stream().map(Answer::answer).toList(), list, alarms, read.authEnabled(), Optional.empty(), failures, standby, read.quotas(),
           MemberIdentity.disagreement(answers.stream().map(Answer::identity).toList()));
     }
+  }
+
+  private Settings settings(Endpoint member, List<Answer> answers, boolean idle) {
+    List<String> position = answers.stream().map(one -> one.identity().historyId() + "/" + one.answer().appliedIndex()).toList();
+    Settings last = settings;
+    boolean complete = last.authEnabled().isPresent() && last.quotas() instanceof QuotaState.Listed listed && listed.failure().isEmpty();
+    return idle && complete && position.equals(last.position()) ? last : new Settings(position, authEnabled(member), store.quotas().quotas(List.of(member)));
   }
 
   private record Listing(Endpoint endpoint, List<Member> members) {}
@@ -114,12 +129,24 @@ final class StoreObserver {
     return answers;
   }
 
-  private Answer answer(Endpoint endpoint) {
-    StatusResponse status = store.call(endpoint, MaintenanceGrpc::newBlockingStub, stub -> stub.status(StatusRequest.getDefaultInstance()));
-    Set<Long> members = status.getIsLearner() ? Set.of() : ownList(endpoint);
+  private StatusResponse status(Endpoint endpoint) {
+    return store.call(endpoint, MaintenanceGrpc::newBlockingStub, stub -> stub.status(StatusRequest.getDefaultInstance()));
+  }
+
+  private static StatusResponse statusIn(DescribeResponse member) {
+    return StatusResponse.newBuilder().setHeader(member.getHeader()).setLeader(member.getLeader()).setIsLearner(member.getIsLearner())
+        .setRaftTerm(member.getHeader().getRaftTerm()).setRaftIndex(member.getCommittedIndex()).setRaftAppliedIndex(member.getAppliedIndex())
+        .setDbSize(member.getSizes().getHistory()).setDbSizeInUse(member.getSizes().getHistoryInUse()).build();
+  }
+
+  private Answer answer(Endpoint endpoint, boolean idle) {
+    Optional<StatusResponse> first = idle ? Optional.empty() : Optional.of(status(endpoint));
+    Set<Long> members = idle || first.get().getIsLearner() ? Set.of() : ownList(endpoint);
     Instant asked = clock.instant();
     DescribeResponse described = store.call(endpoint, AdminGrpc::newBlockingStub, stub -> stub.describe(DescribeRequest.getDefaultInstance()));
     Instant answered = clock.instant();
+    // Older members report a full volume only in Status.
+    StatusResponse status = first.orElseGet(() -> described.getSizes().hasSpaceExhausted() ? statusIn(described) : status(endpoint));
     MemberAnswer answer =
         new MemberAnswer(
             endpoint.member(),

@@ -40,6 +40,7 @@ final class Applier {
   private final Function<HasMetadata, Optional<String>> versions;
   private final Consumer<String> recreated;
   private final Map<String, Applied> applied = new HashMap<>();
+  private boolean unwatched;
 
   /**
    * @param text the hash of what was wanted
@@ -71,6 +72,7 @@ final class Applier {
    * @throws RefusedException when the name is somebody else's or the API server does not take it; noted already
    */
   void apply(HasMetadata wanted) {
+    unwatched |= wanted instanceof GenericKubernetesResource;
     String text = hash(wanted);
     Applied before = applied.get(RefusalTracker.name(wanted));
     Instant now = clock.instant();
@@ -94,6 +96,11 @@ final class Applier {
     if (before != null && !Objects.equals(before.metadata.getUid(), written.getMetadata().getUid())) {
       recreated.accept(RefusalTracker.name(wanted));
     }
+  }
+
+  /** Whether it has applied another project's kind, for which there is no informer. */
+  boolean hasUnwatched() {
+    return unwatched;
   }
 
   /** The object without what Kubernetes changes by itself. */

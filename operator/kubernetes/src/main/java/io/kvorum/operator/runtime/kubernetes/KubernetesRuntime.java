@@ -61,10 +61,13 @@ import java.util.stream.Stream;
 public final class KubernetesRuntime implements ClusterRuntime {
   private static final int PASSWORD_BYTES = 24;
 
-  /** An idle cluster is read again after this time, for what no informer shows: a watch that hangs, or a certificate that is due. */
+  /** A healthy cluster is reconciled after this time although nothing has changed, because a certificate may be due. */
+  private static final Duration RECONCILE_AGAIN = Duration.ofMinutes(10);
+
+  /** An idle cluster is read again after this time, for what no informer shows: a watch that hangs, or a kind that has none. */
   private static final Duration READ_AGAIN = Duration.ofMinutes(2);
 
-  /** Among more nodes, an idle cluster looks for better ones only when it is read again. */
+  /** Among more nodes, an idle cluster looks for better ones only when it is reconciled. */
   private static final int FEW_NODES = 500;
 
   private final Installation installation;
@@ -72,6 +75,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
   private final KubernetesClient client;
   private final RefusalTracker refusals;
   private final Writes writes;
+  private final Applier applier;
   private final BaseObjects base;
   private final KubernetesSecrets secrets;
   private final CertificateKeeper certificates;
@@ -98,6 +102,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
   private List<PersistentVolumeClaim> seenClaims = List.of();
   private Optional<Boolean> seenAuth = Optional.empty();
   private Observation lastRead;
+  private Instant readAt;
   private boolean fewNodes;
   private Optional<Map<String, String>> readVersions = Optional.empty();
 
@@ -150,7 +155,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     this.target = target;
     this.client = installation.client();
     this.refusals = new RefusalTracker(installation.clock());
-    Applier applier = new Applier(client, refusals, installation.clock(), installation.caches()::version, this::recreated);
+    this.applier = new Applier(client, refusals, installation.clock(), installation.caches()::version, this::recreated);
     this.writes = new Writes(client, refusals);
     this.base = new BaseObjects(client, refusals, applier, writes, installation.clock(), installation.namespace());
     this.secrets = new KubernetesSecrets(client, applier);
@@ -175,12 +180,10 @@ public final class KubernetesRuntime implements ClusterRuntime {
   public Observation surroundings() {
     // These come first, so that a change during the reads shows as a difference later.
     readVersions = installation.caches().versions(target.namespace(), target.name());
-    cluster = client.resources(KvorumCluster.class).inNamespace(target.namespace()).withName(target.name()).get();
-    if (cluster == null) {
-      throw new GoneException(target);
-    }
+    readAt = installation.clock().instant();
+    cluster = readCluster();
     refusals.observe(cluster);
-    List<KvorumMember> labelled = client.resources(KvorumMember.class).inNamespace(target.namespace()).withLabel(Names.CLUSTER, target.name()).list().getItems();
+    List<KvorumMember> labelled = readMembers();
     formerMembers = labelled.stream().filter(member -> Ownership.ofMember(member, cluster) == Ownership.Owner.FORMER).toList();
     members =
         labelled.stream()
@@ -209,16 +212,37 @@ public final class KubernetesRuntime implements ClusterRuntime {
     return lastRead;
   }
 
+  private KvorumCluster readCluster() {
+    return Optional.ofNullable(client.resources(KvorumCluster.class).inNamespace(target.namespace()).withName(target.name()).get()).orElseThrow(() -> new GoneException(target));
+  }
+
+  private List<KvorumMember> readMembers() {
+    return client.resources(KvorumMember.class).inNamespace(target.namespace()).withLabel(Names.CLUSTER, target.name()).list().getItems();
+  }
+
+  /** Only a reconcile reads the objects that have no informer. */
+  private Duration reconcileInterval() {
+    boolean unwatched = applier.hasUnwatched() || cluster.getSpec().wantsFinalBackup() || cluster.getSpec().protectedFromDeletion();
+    return unwatched || !cluster.known().reason("Ready").equals("AllHealthy") ? READ_AGAIN : RECONCILE_AGAIN;
+  }
+
   @Override
   public Optional<Observation> unchangedSurroundings() {
     Instant now = installation.clock().instant();
     Caches caches = installation.caches();
-    boolean recent = readVersions.isPresent() && now.isBefore(lastRead.at().plus(READ_AGAIN));
+    boolean recent = readVersions.isPresent() && !now.isBefore(readAt) && now.isBefore(lastRead.at().plus(reconcileInterval()));
     if (!recent || !readVersions.equals(caches.versions(target.namespace(), target.name())) || !stillHold(lastRead.facts())) {
       return Optional.empty();
     }
+    boolean readAgain = !now.isBefore(readAt.plus(READ_AGAIN));
+    if (readAgain) {
+      readAt = now;
+      if (!Caches.versions(List.of(readCluster())).equals(Caches.versions(List.of(cluster))) || !Caches.versions(readMembers()).equals(Caches.versions(members))) {
+        return Optional.empty();
+      }
+    }
     Map<String, String> readSecrets = secrets.lastReadVersions();
-    secrets.useCached(caches.secrets(target.namespace(), target.name()));
+    secrets.useCached(readAgain ? Optional.empty() : caches.secrets(target.namespace(), target.name()));
     certificates.read(cluster, MemberPod.directMounts(pods()));
     List<Node> own = lastRead.nodes().stream().flatMap(node -> caches.node(node.name()).stream()).toList();
     List<NodeState> nodes = Surroundings.nodes(own, lastRead.pods(), cluster.getSpec().podTemplate().tolerations());

@@ -1,5 +1,6 @@
 package io.kvorum.operator.runtime.kubernetes;
 
+import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -47,6 +48,8 @@ import io.kvorum.operator.workload.WorkloadPlanner;
 import io.kvorum.operator.workload.WorkloadScope;
 import java.net.HttpURLConnection;
 import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
@@ -64,6 +67,8 @@ import java.util.stream.Stream;
 /** The workloads that ask one cluster for agents, and its KvorumUsers: their Secrets on the API server, their users in the store. Not safe for several threads. */
 public final class WorkloadRuntime implements AutoCloseable {
   private static final int PASSWORD_BYTES = 32;
+  /** The same inputs are planned again after this time, because a certificate may be due. */
+  private static final Duration PLAN_AGAIN = Duration.ofMinutes(10);
   private static final Set<String> ENDED = Set.of("Succeeded", "Failed");
 
   private final KubernetesRuntime.Installation installation;
@@ -86,6 +91,9 @@ public final class WorkloadRuntime implements AutoCloseable {
   private volatile StoreAccess access = StoreAccess.PLAIN;
   private KvorumCluster cluster;
   private List<Endpoint> endpoints = List.of();
+  /** What the last plan was made from, if it found every workload served. */
+  private List<Object> settledInputs = List.of();
+  private Instant plannedAt = Instant.EPOCH;
   private Optional<CredentialsReport> credentials = Optional.empty();
 
   /**
@@ -139,13 +147,26 @@ public final class WorkloadRuntime implements AutoCloseable {
     List<String> failures = new ArrayList<>();
     credentials = cluster.readOnlyStandby() ? Optional.of(CredentialsReport.NOT_READ) : Optional.empty();
     ClusterFacts facts = facts(failures);
+    Instant now = installation.clock().instant();
+    boolean usersIdle = cached.isPresent() && kvorumUsers.map(runtime -> runtime.isIdle(facts, endpoints)).orElse(true);
+    List<Object> inputs = List.of(cluster, facts.store(), versions(cached.orElse(List.of())), versions(caches.agentPods(ref)), versions(caches.agentSecrets(ref)));
+    if (usersIdle && inputs.equals(settledInputs) && Duration.between(plannedAt, now).abs().compareTo(PLAN_AGAIN) < 0) {
+      return new Outcome(List.of(), false, false);
+    }
+    settledInputs = List.of();
+    plannedAt = now;
     WorkloadObservation observed = observe(facts.frozen() ? usersWhilePaused() : facts.store().map(read -> read.without(facts.inherited())));
     Map<Workload, WorkloadObservation.Owner> found = new HashMap<>();
     planner.undecided(observed).forEach(workload -> found.put(workload, owners.of(workload)));
     WorkloadPlan plan = planner.plan(observed.withOwners(found));
     if (cached.isPresent()) {
-      boolean idle = plan.actions().isEmpty() && kvorumUsers.map(runtime -> runtime.isIdle(facts, endpoints)).orElse(true);
-      return idle ? agents(facts, observed, plan, failures) : pass(Optional.empty());
+      if (!usersIdle || !plan.actions().isEmpty()) {
+        return pass(Optional.empty());
+      }
+      Outcome outcome = agents(facts, observed, plan, failures);
+      // No informer watches the owners of workloads without pods.
+      settledInputs = facts.store().isPresent() && found.isEmpty() && outcome.problems().isEmpty() ? inputs : List.of();
+      return outcome;
     }
     Outcome agents = agents(facts, observed, plan, failures);
     // A user that is made before the operator has switched authentication on could have been tampered with.
@@ -156,16 +177,22 @@ public final class WorkloadRuntime implements AutoCloseable {
         .orElse(agents);
   }
 
+  /** Keeping the objects themselves would double the memory when the informers list again. */
+  private static List<String> versions(List<? extends HasMetadata> objects) {
+    return objects.stream().map(object -> object.getMetadata().getResourceVersion()).toList();
+  }
+
   /** Returns what the repair of agents needs to know about the cluster of the last pass. */
   public AgentRepair.Observed observeAgents() {
     List<Pod> pods = caches.agentPods(ref);
-    Set<Workload> withSecret =
+    Instant now = installation.clock().instant();
+    Set<Workload> withSecret = !AgentRepair.anyFaulty(pods, now) ? Set.of() :
         pods.stream()
             .filter(pod -> seen(pod).map(PodSeen::workload).flatMap(caches::agentSecret).flatMap(AgentSecret::cluster).equals(Optional.of(ref)))
             .map(Workload::of)
             .collect(Collectors.toSet());
     Iterable<Pod> others = () -> Stream.concat(caches.agentPods().stream(), installation.caches().pods().stream()).iterator();
-    return new AgentRepair.Observed(cluster, pods, others, withSecret, installation.clock().instant());
+    return new AgentRepair.Observed(cluster, pods, others, withSecret, now);
   }
 
   /** What the condition CredentialsKept should say; empty while that is not known. */

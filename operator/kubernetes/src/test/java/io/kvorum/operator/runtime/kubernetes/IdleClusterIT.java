@@ -125,6 +125,22 @@ class IdleClusterIT extends ApiServerFixture {
     }
   }
 
+  @Test
+  void aChangeThatAHungWatchHidesIsFoundAfterTwoMinutes() {
+    apply("replicas: 1, auth: {enabled: true}");
+    Caches hung =
+        new FreshCaches(client) {
+          @Override
+          public Optional<Map<String, String>> versions(String namespace, String cluster) {
+            return Optional.of(Map.of());
+          }
+        };
+    ClusterEngine engine = healthyCluster(client, hung);
+    apply("replicas: 1, auth: {enabled: true}, paused: true");
+    now = now.plusSeconds(120);
+    assertThat(engine.pass().status().phase()).isEqualTo(KvorumClusterStatus.Phase.PAUSED);
+  }
+
   private List<String> requestsOfPass(ClusterEngine engine) {
     requests.clear();
     engine.pass();
@@ -206,7 +222,7 @@ class IdleClusterIT extends ApiServerFixture {
             new Class<?>[] {StoreAdmin.class},
             (proxy, method, arguments) ->
                 switch (method.getName()) {
-                  case "observe" ->
+                  case "observe", "observeIdle" ->
                       ((List<?>) arguments[0]).isEmpty() ? StoreState.UNKNOWN : serving(pod());
                   case "progress" -> Map.of();
                   case "setRootPassword" -> false;

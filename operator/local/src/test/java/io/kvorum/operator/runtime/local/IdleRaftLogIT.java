@@ -48,7 +48,20 @@ class IdleRaftLogIT {
       users.addRole(lab.endpoints(), Workload.USER_PREFIX + "late");
       assertThat(users.read(lab.endpoints()).roles()).containsKey(Workload.USER_PREFIX + "late");
       assertThat(index(lab, auth)).isGreaterThan(before);
+
+      assertIdleObservationAgrees(lab);
+      if (auth) {
+        lab.admin().disableAuth(lab.endpoints());
+        assertIdleObservationAgrees(lab);
+      }
     }
+  }
+
+  private static void assertIdleObservationAgrees(LocalLab lab) {
+    assertThat(lab.admin().observeIdle(lab.endpoints()))
+        .usingRecursiveComparison()
+        .ignoringFields("answers.at", "answers.clock", "answers.capacity", "comparison")
+        .isEqualTo(lab.observe());
   }
 
   private static void passes(LocalLab lab, GrpcUserAdmin users, boolean auth) throws Exception {

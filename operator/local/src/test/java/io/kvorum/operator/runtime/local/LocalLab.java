@@ -161,6 +161,10 @@ final class LocalLab implements AutoCloseable {
     return store.observe(endpoints());
   }
 
+  GrpcStoreAdmin admin() {
+    return store;
+  }
+
   private void restart() throws IOException {
     if (store != null) {
       store.close();
