@@ -27,6 +27,8 @@ var kinds = [][2]string{
 	{"/apis/networking.k8s.io/v1/networkpolicies", "networkpolicies"},
 	{"/apis/kvorum.io/v1alpha1/kvorummembers", "kvorum.io/kvorummembers"},
 	{"/apis/kvorum.io/v1alpha1/kvorumclusters", "kvorum.io/kvorumclusters"},
+	{"/apis/kvorum.io/v1alpha1/kvorumbackups", "kvorum.io/kvorumbackups"},
+	{"/apis/kvorum.io/v1alpha1/kvorumbackupschedules", "kvorum.io/kvorumbackupschedules"},
 }
 
 type original struct {
@@ -67,17 +69,22 @@ func (c *controlPlane) copyCluster(count, nodes int) {
 			changes = append(changes, nodeName(ordinal), nodeName(memberNode(i, ordinal, nodes)))
 		}
 		for n, one := range originals {
+			if one.Status.CompletedAt != "" {
+				changes = append(changes, distinctions(one.object, i)...)
+				continue
+			}
 			changes = append(changes, one.Metadata.UID, uid(100+n, i))
 			if ip := one.Spec.ClusterIP; strings.HasPrefix(ip, "10.") {
 				changes = append(changes, ip, fmt.Sprintf("10.96.%d.%d", i/250, 2+i%250))
 			}
 		}
+		replacer := strings.NewReplacer(changes...)
 		for _, one := range originals {
 			text := one.text
 			if leaf := one.file("tls.crt"); strings.HasSuffix(one.key, "-tls") {
 				text = strings.Replace(text, base64.StdEncoding.EncodeToString(leaf), reissued(leaf, signers, namespace(i)), 1)
 			}
-			c.store(strings.ReplaceAll(one.key, namespace(0), namespace(i)), text, changes...)
+			c.store(strings.ReplaceAll(one.key, namespace(0), namespace(i)), replacer.Replace(text))
 		}
 	}
 }

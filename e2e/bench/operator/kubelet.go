@@ -24,7 +24,7 @@ type kubelet struct {
 
 func startKubelet(api *controlPlane, members *members, nodes int) *kubelet {
 	k := &kubelet{api: api, members: members, nodes: nodes, failed: make(chan error, 1)}
-	watch := measure.Must(api.open("GET", "/api/v1/pods?watch=true&timeoutSeconds=7200&labelSelector=kvorum.io/member", ""))
+	watch := measure.Must(api.open("GET", "/api/v1/pods?watch=true&resourceVersion=0&timeoutSeconds=7200&labelSelector=kvorum.io/member", ""))
 	go func() {
 		defer watch.Body.Close()
 		k.report(k.follow(json.NewDecoder(watch.Body)))

@@ -205,6 +205,7 @@ func (w wire) text(field protowire.Number, value string) wire {
 func (c *cluster) describe(m *member, header *pb.ResponseHeader) proto.Message {
 	encoded, _ := proto.Marshal(header)
 	w := wire{}.text(1, string(encoded)).text(3, version).text(5, "3.6.0").number(7, 1).text(8, m.configHash).number(12, 1).number(13, c.index).number(14, 2)
+	w = w.number(15, c.index).number(16, c.index).text(18, string(wire{}.number(1, 1<<20).number(2, 1<<20).number(11, 0)))
 	for role, file := range m.loaded {
 		for block, rest := pem.Decode(file); block != nil; block, rest = pem.Decode(rest) {
 			w = w.text(10, string(wire{}.number(1, uint64(role)).text(5, fmt.Sprintf("%x", sha256.Sum256(block.Bytes)))))

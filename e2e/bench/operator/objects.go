@@ -27,7 +27,9 @@ type object struct {
 		Volumes             []struct{ PersistentVolumeClaim struct{ ClaimName string } }
 	}
 	Status struct {
-		Conditions []struct{ Type, Reason, Message string }
+		Conditions                        []struct{ Type, Status, Reason, Message string }
+		ClusterID, StartedAt, CompletedAt string
+		Artefact                          struct{ Sha256 string }
 	}
 	Data  map[string]string
 	Items []object
@@ -100,12 +102,13 @@ func (c *controlPlane) addCluster(namespace string) {
 // readyClusters counts the clusters that this operator has found healthy.
 func (c *controlPlane) readyClusters(operator string) (count int) {
 	for _, cluster := range measure.Must(parse(c.call("GET", "/apis/kvorum.io/v1alpha1/kvorumclusters", ""))).Items {
-		healthy, managed := false, false
+		healthy, managed, backedUp := false, false, true
 		for _, one := range cluster.Status.Conditions {
 			healthy = healthy || one.Type == "Ready" && one.Reason == "AllHealthy"
+			backedUp = backedUp && (one.Type != "BackupHealthy" || one.Status != "False")
 			managed = managed || one.Type == "Managed" && strings.Contains(one.Message, operator)
 		}
-		if healthy && managed {
+		if healthy && managed && backedUp {
 			count++
 		}
 	}

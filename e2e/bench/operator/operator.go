@@ -28,6 +28,7 @@ type run struct {
 	kubelet               *kubelet
 	operator              *process
 	informers             map[string]int
+	newestDelta           backup
 }
 
 // Command is the command operator.
@@ -42,6 +43,7 @@ func Command(flags *flag.FlagSet) func(*measure.Session) {
 		r.members = startMembers(s, r.api.host)
 		r.kubelet = startKubelet(r.api, r.members, r.nodes)
 		r.populate(*program)
+		r.finishDeltas(s.Period(*idle) * 3 / 4)
 		r.measureIdle(s.Period(*idle))
 		r.measureWebhook()
 		r.measureRelist()
@@ -92,6 +94,10 @@ func (r *run) populate(program string) {
 	r.startOperator(program, "-XX:TieredStopAtLevel=1")
 	r.api.addCluster(namespace(0))
 	r.await("the first cluster is ready", func() bool { return r.api.readyClusters(r.operator.name) == 1 })
+	r.newestDelta = r.api.addBackups()
+	r.awaitNoWrites()
+	r.api.enableDeltas()
+	r.awaitNoWrites()
 	pod := r.api.inject(namespace(0), "")
 	r.operator.stop()
 	workloads := max(1, r.pods/podsPerWorkload)
@@ -102,11 +108,16 @@ func (r *run) populate(program string) {
 	r.informers = r.proxy.informers()
 	r.await("all clusters are ready", func() bool { return r.api.readyClusters(r.operator.name) == r.clusters })
 	r.await("all workloads have users", func() bool { return r.members.users.Load() >= int64(workloads) })
+}
+
+func (r *run) awaitNoWrites() {
+	r.proxy.lastWrite.Store(time.Now().Unix())
 	r.await("the operator writes no more", func() bool { return time.Now().Unix()-r.proxy.lastWrite.Load() > 17 })
 }
 
 func (r *run) measureIdle(period time.Duration) {
 	requests, writes, cpu, began := r.proxy.requests.Load(), r.proxy.writes.Load(), r.operator.cpuSeconds(), time.Now()
+	log.Print("measuring the idle operator")
 	compiling := r.operator.compilerSeconds()
 	for i := 1; time.Since(began) < period; i++ {
 		measure.Must(r.api.call("PATCH", "/api/v1/nodes/"+nodeName(i*37%r.nodes), fmt.Sprintf(`{"metadata":{"labels":{"change":"%d"}}}`, i)))
@@ -125,6 +136,7 @@ func (r *run) measureWebhook() {
 		millis = append(millis, 1000*measure.Timed(func() { r.api.inject(namespace(i%r.clusters), "?dryRun=All") }))
 	}
 	slices.Sort(millis)
+	r.add("median of a pod's admission, ms", report.Percentile(millis, 50))
 	r.goal("p99 of a pod's admission, ms", report.Percentile(millis, 99), 100)
 }
 
