@@ -41,7 +41,13 @@ public final class Chains {
     this.withArtefact = inLogOrder(all.stream().filter(backup -> backup.known().artefact() != null && backup.known().destination() != null)
         .filter(backup -> !Provenance.isRefuted(backup.known())).sorted(BY_AGE).toList());
     withArtefact.forEach(backup -> byPlace.putIfAbsent(place(backup, backup.known().artefact().id()), backup));
-    withArtefact.forEach(backup -> RecordedDeltas.of(backup).links().forEach(id -> byPlace.putIfAbsent(place(backup, id), backup)));
+    // Usually the newest record has the only missing link, so that no other one is parsed.
+    Set<Place> missing = withArtefact.stream().filter(backup -> !backup.known().artefact().previous().isEmpty() && previous(backup).isEmpty())
+        .map(backup -> place(backup, backup.known().artefact().previous())).collect(Collectors.toCollection(HashSet::new));
+    for (int i = withArtefact.size() - 1; i >= 0 && !missing.isEmpty(); i--) {
+      KvorumBackup base = withArtefact.get(i);
+      RecordedDeltas.of(base).links().stream().map(id -> place(base, id)).filter(missing::remove).forEach(link -> byPlace.put(link, base));
+    }
     for (KvorumBackup backup : withArtefact) {
       previous(backup).ifPresent(base -> byPrevious.computeIfAbsent(place(base, base.known().artefact().id()), _ -> new ArrayList<>()).add(backup));
     }
@@ -52,11 +58,11 @@ public final class Chains {
    * restored volumes keep the cluster id and return to an earlier revision.
    */
   public static List<KvorumBackup> inLogOrder(List<KvorumBackup> byTime) {
-    Function<KvorumBackup, List<String>> history = backup -> backup.known().artefact() == null || backup.known().clusterUID().isEmpty()
-        ? List.of(backup.getMetadata().getName()) : List.of(backup.known().clusterUID(), backup.known().artefact().clusterID());
-    Map<List<String>, Deque<KvorumBackup>> histories =
-        byTime.stream().sorted(Comparator.comparingLong(Chains::revision)).collect(Collectors.groupingBy(history, Collectors.toCollection(ArrayDeque::new)));
-    return byTime.stream().map(backup -> histories.get(history.apply(backup)).remove()).toList();
+    Predicate<KvorumBackup> hasLog = backup -> backup.known().artefact() != null && !backup.known().clusterUID().isEmpty();
+    Function<KvorumBackup, String> history = backup -> backup.known().clusterUID() + backup.known().artefact().clusterID();
+    Map<String, Deque<KvorumBackup>> histories =
+        byTime.stream().filter(hasLog).sorted(Comparator.comparingLong(Chains::revision)).collect(Collectors.groupingBy(history, Collectors.toCollection(ArrayDeque::new)));
+    return byTime.stream().map(backup -> hasLog.test(backup) ? histories.get(history.apply(backup)).remove() : backup).toList();
   }
 
   /** Returns the backups with an artefact, oldest first. */
@@ -111,7 +117,8 @@ public final class Chains {
 
   /** The last revision in it; 0 without an artefact. */
   public static long revision(KvorumBackup backup) {
-    return backup.known().artefact() == null ? 0 : backup.known().artefact().toRevision();
+    Artefact artefact = backup.known().artefact();
+    return artefact == null ? 0 : artefact.toRevision();
   }
 
   /** It has an artefact that the operator has taken or found, that was not found wanting, and nobody deletes it. */

@@ -238,7 +238,7 @@ final class Pass {
   /** Finished backups have no timers, so the newest one reduces old deltas, and has those checked that a wrong clock has dated. */
   void maintainOthers() {
     List<KvorumBackup> own = seen.ofCluster();
-    if (action.isPresent() || DeltaReduction.newestFinished(own).filter(one -> one.getMetadata().getName().equals(name)).isEmpty()) {
+    if (action.isPresent() || !status.phase().isFinal() || DeltaReduction.newestFinished(own).filter(one -> one.getMetadata().getName().equals(name)).isEmpty()) {
       return;
     }
     action = DeltaReduction.plan(new Chains(own)).stream().<BackupAction>map(step -> step).findFirst()

@@ -140,7 +140,7 @@ final class ModelBackupOperator {
     }
     mayCrash();
     schedule.setStatus(plan.status());
-    scheduleDue = trueTime().plusSeconds(plan.requeueAfter().toMinutes() < 10 ? 0 : 1200);
+    scheduleDue = trueTime().plusSeconds(plan.requeueAfter().toMinutes() < 10 ? 0 : 3600);
   }
 
   private void pass(KvorumBackup backup) {

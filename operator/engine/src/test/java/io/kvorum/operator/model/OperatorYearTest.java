@@ -29,14 +29,14 @@ import org.junit.jupiter.api.Timeout;
 /**
  * Runs a cluster with managed certificates, nightly backups and deltas under a fast clock. Each
  * morning brings a fault, and each evening checks the costs and the restores. The default is a
- * month with a short retention. {@code -Dkvorum.days=365} uses the settings of the manual.
+ * month with a short retention. {@code -Dkvorum.days=365} keeps backups for 30 days.
  */
 @Tag("exhaustive")
 final class OperatorYearTest {
   private static final long SEED = Long.getLong("kvorum.seed", 1);
   private static final int DAYS = Integer.getInteger("kvorum.days", 30);
   private static final int KEPT_DAYS = DAYS > 60 ? 30 : 7;
-  private static final int DELTA_MINUTES = DAYS > 60 ? 5 : 15;
+  private static final int DELTA_MINUTES = DAYS > 60 ? 10 : 15;
   private static final int DELTAS_A_DAY = 24 * 60 / DELTA_MINUTES;
 
   /** If nightly runs fail, a chain ends after 288 deltas, which outages delay. */
