@@ -10,6 +10,7 @@ import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.exception.ApiCallAttemptTimeoutException;
 import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
 import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.core.exception.SdkServiceException;
 
 /**
  * Describes failures of object storage for users. The server's own message is omitted, because it
@@ -43,6 +44,12 @@ final class S3Failures {
     return new BackupException(
         missing ? Reason.NOT_FOUND : Reason.DESTINATION_UNAVAILABLE,
         where + why(failure) + regionHint);
+  }
+
+  static boolean isTemporary(Throwable failure) {
+    return failure instanceof SdkServiceException response
+        && (RestClient.TEMPORARY.contains(response.statusCode())
+            || response.isThrottlingException());
   }
 
   static String why(SdkException failure) {

@@ -8,7 +8,6 @@ import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import javax.net.ssl.SSLException;
-import software.amazon.awssdk.core.exception.SdkServiceException;
 
 /** Decides whether to repeat a token request that a library of Google or AWS has given up. */
 final class TokenRetries {
@@ -34,11 +33,9 @@ final class TokenRetries {
   private static boolean isTemporaryCause(Throwable cause) {
     return switch (cause) {
       case HttpResponseException google -> RestClient.TEMPORARY.contains(google.getStatusCode());
-      case SdkServiceException aws ->
-          RestClient.TEMPORARY.contains(aws.statusCode()) || aws.isThrottlingException();
       case SSLException tls -> tls.getCause() instanceof EOFException;
       case SocketException _, SocketTimeoutException _, UnknownHostException _ -> true;
-      default -> false;
+      default -> S3Failures.isTemporary(cause);
     };
   }
 }
