@@ -61,6 +61,7 @@ final class Discovery implements MetricSource, AutoCloseable {
     Registrar registrar = new Registrar(upstream, settings.registration(), loops, duties, random);
     ControlSocket control = ControlSocket.open(settings.controlSocket(), registrar);
     parts.push(control);
+    duties.every("control-socket", Thread::startVirtualThread, 5_000, 5_000, control::restore);
     parts.push(registrar);
     sources.add(registrar);
     starts.add(registrar::start);

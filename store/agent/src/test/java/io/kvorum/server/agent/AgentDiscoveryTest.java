@@ -11,8 +11,10 @@ import io.kvorum.protocol.etcdserverpb.StatusRequest;
 import io.kvorum.protocol.etcdserverpb.StatusResponse;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import io.kvorum.server.agent.registration.Deregister;
+import io.kvorum.server.base.Await;
 import io.kvorum.server.base.Pages;
 import io.kvorum.server.runtime.LoneMember;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Hashtable;
@@ -96,6 +98,8 @@ class AgentDiscoveryTest {
       assertThat(entry(member, "pp")).as("gone when the stop is over").isEmpty();
       await("the other alone", () -> addresses(first, "web.services.kvorum.local").equals(List.of("10.0.0.1")));
 
+      Files.delete(temp.resolve("p.sock"));
+      Await.until("the cleaned socket is back", () -> Files.exists(temp.resolve("p.sock")) && Files.getPosixFilePermissions(temp.resolve("p.sock")).size() == 2);
       StringBuilder err = new StringBuilder();
       assertThat(Deregister.run(List.of("--control-socket=" + temp.resolve("p.sock")), Map.of(), new StringBuilder(), err)).as(err.toString()).isZero();
       assertThat(entry(member, "p")).isEmpty();

@@ -36,13 +36,12 @@ public final class ControlSocket implements AutoCloseable {
   private static final long PAUSE_MILLIS = 1_000;
 
   private final Path path;
-  private final ServerSocketChannel listening;
+  private ServerSocketChannel listening;
   private final Registrar registrar;
   private final Semaphore callers = new Semaphore(CALLERS_MAX);
 
-  private ControlSocket(Path path, ServerSocketChannel listening, Registrar registrar) {
+  private ControlSocket(Path path, Registrar registrar) {
     this.path = path;
-    this.listening = listening;
     this.registrar = registrar;
   }
 
@@ -53,6 +52,21 @@ public final class ControlSocket implements AutoCloseable {
    */
   public static ControlSocket open(Path path, Registrar registrar) throws IOException {
     clear(path);
+    ControlSocket socket = new ControlSocket(path, registrar);
+    socket.listen();
+    return socket;
+  }
+
+  /** Listens again if the host has cleaned the socket's directory. */
+  public synchronized void restore() throws IOException {
+    ServerSocketChannel old = listening;
+    if (old.isOpen() && !CheckedFiles.exists(path)) {
+      listen();
+      old.close();
+    }
+  }
+
+  private synchronized void listen() throws IOException {
     ServerSocketChannel listening = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
     try {
       listening.bind(UnixDomainSocketAddress.of(path));
@@ -61,9 +75,8 @@ public final class ControlSocket implements AutoCloseable {
       listening.close();
       throw new IOException("--control-socket=" + path + ": " + e.getMessage(), e);
     }
-    ControlSocket socket = new ControlSocket(path, listening, registrar);
-    Thread.ofVirtual().name("control-socket").start(socket::accept);
-    return socket;
+    this.listening = listening;
+    Thread.ofVirtual().name("control-socket").start(() -> accept(listening));
   }
 
   /** Removes what an agent that was killed left behind; anything else stays. */
@@ -83,7 +96,7 @@ public final class ControlSocket implements AutoCloseable {
     throw new IOException("--control-socket=" + path + ": another agent is listening there");
   }
 
-  private void accept() {
+  private void accept(ServerSocketChannel listening) {
     while (listening.isOpen()) {
       try {
         SocketChannel caller = listening.accept();
@@ -153,7 +166,7 @@ public final class ControlSocket implements AutoCloseable {
   }
 
   @Override
-  public void close() throws IOException {
+  public synchronized void close() throws IOException {
     listening.close();
     Files.deleteIfExists(path);
   }
