@@ -2,8 +2,13 @@ package io.kvorum.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.mvccpb.KeyValue;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -13,6 +18,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs the commands on values in the formats of kube-apiserver. */
 class UndoKubernetesTest {
   private static final String DELETING = field(9, "\b\1");
+  private static final String CRD =
+      "apiextensions.k8s.io/customresourcedefinitions/widgets.example.com";
+  private static final String CLUSTER_IP = field(2, (char) 0x92 + "\1\b10.0.0.7");
   private static final String ENCRYPTED = "k8s:enc:aescbc:v1:key1:ciphertext";
   private static final String WIDGET =
       "{'apiVersion':'example.com/v1','kind':'Widget','metadata':{'name':'w','uid':'u'}}"
@@ -106,5 +114,137 @@ class UndoKubernetesTest {
           .doesNotContain("hunter2");
     }
     assertThat(preview.err()).contains("Kubernetes will delete");
+  }
+
+  private void put(String key, String metadata, String rest) {
+    String value = object("Kind", key.replaceFirst(".*/", ""), metadata, rest);
+    var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("/registry/" + key));
+    world.kv.put(put.setValue(ByteString.copyFrom(value, StandardCharsets.ISO_8859_1)).build());
+  }
+
+  private static String controller(String kind, String name, String uid) {
+    return field(13, field(1, kind) + field(3, name) + field(4, uid) + "0\1");
+  }
+
+  /** Deletes as Kubernetes does: it marks the container, empties it, and then removes it. */
+  private void deleteContainer(String key, String content) {
+    put(key, DELETING, "");
+    created(0).stream()
+        .filter(it -> it.contains(content))
+        .forEach(it -> world.delete("/registry/" + it));
+    put(key, DELETING, "");
+    world.delete("/registry/" + key);
+  }
+
+  private List<String> created(long after) {
+    return world.pairs("/registry/", 0).stream()
+        .filter(pair -> pair.getModRevision() > after)
+        .sorted(Comparator.comparingLong(KeyValue::getModRevision))
+        .map(pair -> pair.getKey().toStringUtf8().replace("/registry/", ""))
+        .toList();
+  }
+
+  private void createShop() {
+    put(CRD, "", "");
+    put("namespaces/shop", "", "");
+    put("serviceaccounts/shop/default", "", "");
+    put("deployments/shop/web", "", "");
+    put("replicasets/shop/web-1", controller("Deployment", "web", "web"), "");
+    put("events/shop/e", "", "");
+    put("persistentvolumes/pv", "", field(2, field(4, field(4, "data")) + field(5, "Retain")));
+    put("persistentvolumeclaims/shop/data", "", field(2, field(3, "pv")));
+    put("services/specs/shop/front", "", CLUSTER_IP);
+    put("configmaps/shop/owned", controller("Widget", "w", "u"), "");
+    world.put("/registry/example.com/widgets/shop/w", WIDGET);
+    world.put("/registry/secrets/shop/s", ENCRYPTED);
+  }
+
+  @Test
+  void aNamespaceComesBackInOrderAfterACompactionAndAnInterruption() throws Exception {
+    String backUp = "backup --destination=" + temp.resolve("backups");
+    world.run(backUp).output();
+    createShop();
+    put("configmaps/other/shop", "", "");
+    deleteContainer("namespaces/shop", "/shop/");
+    world.delete("/registry/configmaps/other/shop");
+    world.compact();
+    long before = world.put("/registry/configmaps/other/new", ENCRYPTED);
+    String undo = "undo --kubernetes namespace/shop --scratch=" + temp;
+    assertThat(world.run(undo).error(1)).contains("--from-backup");
+    undo += " --from-backup=" + temp.resolve("backups");
+    assertThat(world.run(undo).output()).contains("8 to create", "shop/s (unread");
+
+    // The proxy cannot serve the WAL.
+    world.run(backUp + " --type=delta").output();
+    world.interveneOnce(
+        txn -> {
+          world.kv.txn(txn);
+          put("serviceaccounts/shop/default", "", field(2, "updated"));
+          throw Status.ABORTED.asRuntimeException();
+        });
+    String preview = world.run(undo).output();
+    world.runPrinted(preview).error(1);
+    world.compact();
+    world.runPrinted(preview).output();
+    assertThat(created(before - 1))
+        .containsExactly(
+            "configmaps/other/new",
+            "serviceaccounts/shop/default",
+            "namespaces/shop",
+            "persistentvolumeclaims/shop/data",
+            "services/specs/shop/front",
+            "deployments/shop/web",
+            "example.com/widgets/shop/w",
+            "configmaps/shop/owned",
+            "secrets/shop/s");
+    assertThat(world.values("/registry/namespaces/", 0).values())
+        .containsExactly(object("Kind", "shop", "", ""));
+  }
+
+  @Test
+  void whatExistsOrCannotComeBackSafelyIsNamedAndLeftOut() throws Exception {
+    createShop();
+    deleteContainer("namespaces/shop", "/shop/");
+    world.delete("/registry/persistentvolumes/");
+    world.delete("/registry/" + CRD);
+    put("services/specs/other/new", "", CLUSTER_IP);
+    long before = world.put("/registry/secrets/shop/s", ENCRYPTED + "newer");
+    CommandRun run = world.run("undo --kubernetes ns/shop --apply");
+    run.error(3);
+    assertThat(run.out())
+        .contains(
+            "exists /registry/secrets/shop/s",
+            "data (its volume is gone",
+            "front (another Service",
+            "w (its namespace or CRD",
+            "owned (its owner is gone");
+    assertThat(created(before))
+        .containsExactly("serviceaccounts/shop/default", "namespaces/shop", "deployments/shop/web");
+  }
+
+  @Test
+  void aCrdAndOneObjectComeBackAlone() throws Exception {
+    createShop();
+    deleteContainer(CRD, "/widgets/");
+    world.delete("/registry/deployments/");
+    long before = world.delete("/registry/services/").getHeader().getRevision();
+    world.run("undo --kubernetes crd/widgets.example.com --apply").output();
+    world.run("undo --kubernetes Service/shop/front --apply").output();
+    assertThat(created(before))
+        .containsExactly(CRD, "example.com/widgets/shop/w", "services/specs/shop/front");
+  }
+
+  @Test
+  void anEncryptedNamespaceNeedsARevisionAndAnEncryptedOwnerComesFirst() throws Exception {
+    createShop();
+    world.put("/registry/example.com/widgets/shop/w", ENCRYPTED);
+    world.put("/registry/example.com/widgets/other/w", ENCRYPTED);
+    long good = world.put("/registry/namespaces/shop", ENCRYPTED);
+    List.of("configmaps/", "example.com/widgets/shop/", "namespaces/")
+        .forEach(key -> world.delete("/registry/" + key));
+    assertThat(world.run("undo --kubernetes ns/shop").error(2)).contains("encrypted", "--rev");
+    world.run("undo --kubernetes ns/shop --apply --rev=" + good).output();
+    assertThat(created(good))
+        .containsExactly("namespaces/shop", "example.com/widgets/shop/w", "configmaps/shop/owned");
   }
 }

@@ -6,6 +6,7 @@ import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Backoff;
 import io.kvorum.client.Calls;
 import io.kvorum.client.EtcdError;
+import io.kvorum.client.KubernetesObject;
 import io.kvorum.client.KubernetesValues;
 import io.kvorum.protocol.etcdserverpb.Compare;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
@@ -111,7 +112,11 @@ final class PlanWriter {
       now = now == null ? KeyValue.getDefaultInstance() : now;
       if (now.getModRevision() != change.getModRevision() || deleted.contains(key.key())) {
         batch.remove(change);
-        if (!Planner.isMade(change, now)) {
+        // A controller may already have updated the object that an earlier attempt created.
+        String uid = change.getModRevision() == 0 ? new KubernetesObject(now.getValue()).uid() : "";
+        boolean created =
+            !uid.isEmpty() && uid.equals(new KubernetesObject(change.getValue()).uid());
+        if (!created && !Planner.isMade(change, now)) {
           report.key(Report.Action.CONFLICT, key.key());
         }
       }

@@ -17,7 +17,9 @@ final class Report {
     DELETE,
     LEASED,
     CONFLICT,
-    OVERSIZED
+    OVERSIZED,
+    EXISTS,
+    UNSAFE
   }
 
   /** Whether the plan changes objects of Kubernetes, and whether one of them was being deleted. */

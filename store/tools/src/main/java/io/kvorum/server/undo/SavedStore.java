@@ -6,6 +6,7 @@ import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.WorkListener;
 import io.kvorum.mvcc.store.VersionedStore;
 import io.kvorum.protocol.internal.MachineState;
+import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import io.kvorum.server.backup.BucketOptions;
 import io.kvorum.server.backup.DestinationOptions;
@@ -39,6 +40,8 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -249,6 +252,26 @@ final class SavedStore implements AutoCloseable {
       first = Math.max(first, Math.min(last, view.revision()) + 1);
     }
     return first;
+  }
+
+  /** Returns the revision of the last deletion of such a key, or 0. It reads the newest first. */
+  long lastDeletion(Predicate<KeyValue> wanted) throws IOException, InterruptedException {
+    AtomicLong found = new AtomicLong();
+    Sink sink =
+        (events, _) ->
+            events.stream()
+                .filter(it -> it.getType() == Event.EventType.DELETE && wanted.test(it.getKv()))
+                .forEach(deletion -> found.set(deletion.getKv().getModRevision()));
+    if (own) {
+      new LiveHistory(session, range).read(1, session.revision(range), sink);
+    }
+    var starts = new TreeSet<>(chains.stream().map(SavedStore::start).toList());
+    for (long last = Long.MAX_VALUE; found.get() == 0 && isGiven() && last > 0; ) {
+      long first = starts.isEmpty() ? 1 : starts.removeLast();
+      changes(first, last, sink);
+      last = first - 1;
+    }
+    return found.get();
   }
 
   /** Replays the chain that has the first revision, or else the next, and returns its oldest. */

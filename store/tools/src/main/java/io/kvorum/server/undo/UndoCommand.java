@@ -54,6 +54,12 @@ public final class UndoCommand extends ClientCommand {
   @Option(names = "--prefix", description = "restore all keys that begin with KEY")
   private boolean prefix;
 
+  @Option(names = "--kubernetes", description = "KEY is a deleted object, such as namespace/shop")
+  private boolean kubernetes;
+
+  @Option(names = "--etcd-prefix", paramLabel = "PATH", description = "that of kube-apiserver")
+  private String etcdPrefix = "/registry";
+
   @Option(names = "--time", paramLabel = "TIME", description = "go back to " + PointInTime.FORMS)
   private String time;
 
@@ -114,20 +120,27 @@ public final class UndoCommand extends ClientCommand {
 
   @Override
   protected int run(Printer printer) throws IOException, InterruptedException {
-    to = to == null ? key : to;
-    target = KeyRange.of(to, null, prefix, false);
     boolean remote = other.given().namesCluster();
+    refuse(
+        kubernetes && (prefix || to != null || remote),
+        "--kubernetes cannot be combined with --prefix, --to or --from-endpoints");
+    to = to == null ? key : to;
+    KeyRange registry = KeyRange.prefix(("/" + etcdPrefix + "/").replaceAll("/+", "/"));
+    target = kubernetes ? registry : KeyRange.of(to, null, prefix, false);
     long files = Stream.of(saved.backup, snapshot).filter(file -> file != null).count();
     boolean own = !remote && files == 0;
     refuse(files + (saved.wal ? 1 : 0) > (remote ? 0 : 1), "give only one source of the old keys");
     refuse(snapshot != null && time != null, "a snapshot has no times; use --rev instead");
     refuse(saved.id != null && saved.backup == null, "--id needs --from-backup");
     refuse(revision < 0 || base < 0 || opsMax < 1, "revisions and --max-txn-ops must be above 0");
-    refuse(time == null ? own && revision == 0 : revision > 0, "give either --time or --rev");
+    boolean needsPoint = own && !kubernetes;
+    refuse(
+        time == null ? needsPoint && revision == 0 : revision > 0, "give either --time or --rev");
     refuse(prefix && to.isEmpty() && !allKeys, "the prefix is empty; confirm it with --all-keys");
     boolean covers = own && prefix && key.startsWith(to) && !key.equals(to);
     refuse(covers, "--to contains KEY, so the source would be deleted; choose another prefix");
     refuse(other.given().lacksPassword(), "--from-user needs --from-password-file");
+    opsMax = kubernetes ? 1 : opsMax;
     continued = kept.file != null;
     refuse(
         continued && (!apply || base == 0),
@@ -135,7 +148,7 @@ public final class UndoCommand extends ClientCommand {
     Clock clock = PointInTime.systemClock();
     long millis =
         time == null ? 0 : Math.max(1, PointInTime.parse("--time", time, clock).toEpochMilli());
-    KeyRange from = KeyRange.of(key, null, prefix, false);
+    KeyRange from = kubernetes ? registry : KeyRange.of(key, null, prefix, false);
     try (Session session = open();
         Session origin = remote ? open(other.given()) : session;
         SavedStore store = saved) {
@@ -161,9 +174,9 @@ public final class UndoCommand extends ClientCommand {
       refuse(stale && !kept.exists(), STALE_BASE);
       // The WAL may have moved on since an interrupted run.
       Source source =
-          kept.exists() && saved.isGiven()
+          kept.exists() && (saved.isGiven() || kubernetes)
               ? new Source("the saved changes", revision, 0, () -> null)
-              : source(origin, from, millis);
+              : kubernetes ? objects(session, millis) : source(origin, from, millis);
       findPlan(source.revision());
       Instant instant = Instant.ofEpochMilli(source.timeMillis());
       String at =
@@ -182,7 +195,9 @@ public final class UndoCommand extends ClientCommand {
       warnOf(report.count(Action.LEASED), "they have or had a lease; see --leases");
       warnOf(report.count(Action.CONFLICT), "they were written after revision " + base);
       warnOf(report.count(Action.OVERSIZED), "the server's --max-request-bytes is too low");
-      return report.count(Action.CONFLICT) + report.count(Action.OVERSIZED) > 0 ? INCOMPLETE : 0;
+      warnOf(report.count(Action.UNSAFE), "they cannot come back safely");
+      long left = report.count(Action.CONFLICT) + report.count(Action.OVERSIZED);
+      return left + report.count(Action.UNSAFE) > 0 ? INCOMPLETE : 0;
     } catch (StatusRuntimeException failed) {
       if (EtcdError.COMPACTED.is(failed.getStatus())) {
         throw new IOException("the revision is compacted; use --from-backup", failed);
@@ -193,6 +208,19 @@ public final class UndoCommand extends ClientCommand {
     } finally {
       printer.flush();
     }
+  }
+
+  private Source objects(Session session, long millis) throws IOException, InterruptedException {
+    var selection = new ObjectSelection(ObjectName.parse(key), target, saved);
+    if (snapshot != null || millis > 0) {
+      // The printed command must also be able to go further back than the backup of that time.
+      String named = saved.id;
+      Source state = source(session, target, millis);
+      saved.id = saved.own ? named : saved.id;
+      return selection.select(state, true);
+    }
+    long at = revision > 0 ? revision : selection.lastAlive();
+    return selection.select(saved.at(target, at), revision > 0);
   }
 
   private Source source(Session origin, KeyRange from, long millis)
@@ -227,16 +255,21 @@ public final class UndoCommand extends ClientCommand {
     long now = deleted.catchUp();
     // The reverse of a continued run must also cover its earlier parts.
     long before = continued ? base : now;
-    if (kept.exists() && (!deleted.complete || saved.isGiven())) {
+    if (kept.exists() && (!deleted.complete || saved.isGiven() || kubernetes)) {
       write(kept.file, session, deleted, report, before, false);
       return;
     }
     refuse(baseGiven && !deleted.complete, STALE_BASE);
     Planner planner = new Planner(session, base, deleted, leases, own);
-    long bytes;
+    long bytes = 0;
     OutputStream file = apply ? Files.newOutputStream(plan) : OutputStream.nullOutputStream();
     try (OutputStream out = new BufferedOutputStream(file)) {
-      bytes = planner.run(renamed(source.keys()), session.keys(target, 0)::next, out, report);
+      Source.Keys present = session.keys(target, 0)::next;
+      if (kubernetes) {
+        new ObjectPlanner(target, report).run(renamed(source.keys()), present, deleted, out);
+      } else {
+        bytes = planner.run(renamed(source.keys()), present, out, report);
+      }
     } catch (StatusRuntimeException failed) {
       if (!kept.exists() || !EtcdError.COMPACTED.is(failed.getStatus())) {
         throw failed;
@@ -253,7 +286,7 @@ public final class UndoCommand extends ClientCommand {
     long deletes = report.count(Action.DELETE);
     long total = creates + changes + deletes;
     if (report.hasDeleting) {
-      warn("Kubernetes will delete the objects marked 'being deleted' again; go further back");
+      warn("Kubernetes will delete the objects marked 'being deleted' again; use --kubernetes");
     }
     int room = report.hasObjects ? 1 : opsMax;
     boolean atomic = total <= 1 || (total <= room && bytes <= PlanWriter.TXN_BYTES_MAX);
@@ -301,6 +334,10 @@ public final class UndoCommand extends ClientCommand {
 
   private void printReverse(PlanWriter writer, long before, Session session, Report report)
       throws IOException, InterruptedException {
+    if (kubernetes) {
+      report.say("Done. To undo this run, delete the objects with kubectl.", "undo", null);
+      return;
+    }
     var made = writer.revisions;
     boolean alone =
         !continued && !writer.lostResponse && made.getMax() - made.getMin() + 1 == made.getCount();
@@ -327,7 +364,7 @@ public final class UndoCommand extends ClientCommand {
         return null;
       }
       sourceHash.update(pair.toByteArray());
-      ByteString moved = head.concat(pair.getKey().substring(length));
+      ByteString moved = kubernetes ? pair.getKey() : head.concat(pair.getKey().substring(length));
       refuse(moved.isEmpty(), "KEY itself would become the empty key; choose another --to");
       return pair.toBuilder().setKey(moved).build();
     };

@@ -1,0 +1,91 @@
+package io.kvorum.server.undo;
+
+import io.kvorum.protocol.mvccpb.KeyValue;
+import io.kvorum.server.cli.KeyRange;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The name of a Kubernetes object. The API server's keys have no group for most built-in types, so
+ * it is empty for them, as the namespace is for an object without one.
+ */
+record ObjectName(String group, String resource, String namespace, String name) {
+  static final String CRDS = "customresourcedefinitions";
+
+  private static final Pattern KEY =
+      Pattern.compile("(?:([^/.]*\\.[^/]*)/|services/)?+([^/]+)/(?:([^/]+)/)?([^/]+)");
+  private static final Pattern TYPED = Pattern.compile("([^/.]+)\\.?([^/]*)/(?:([^/]+)/)?([^/]+)");
+  private static final Map<String, String> DIRECTORIES =
+      Map.of(
+          "specs",
+          "services",
+          "minions",
+          "nodes",
+          "ingress",
+          "ingresses",
+          "controllers",
+          "replicationcontrollers");
+  private static final Map<String, String> SHORT_NAMES =
+      Map.of("ns", "namespaces", "crd", CRDS, "pvc", "persistentvolumeclaims");
+
+  /** Reads a key below the API server's prefix. A key of another form gets no resource. */
+  static ObjectName of(KeyRange registry, KeyValue pair) {
+    Matcher key = KEY.matcher(pair.getKey().substring(registry.key().size()).toStringUtf8());
+    if (!key.matches()) {
+      return new ObjectName("", "", "", "");
+    }
+    String group = Objects.toString(key.group(1), "");
+    String type = key.group(2);
+    type = group.isEmpty() ? DIRECTORIES.getOrDefault(type, type) : type;
+    return new ObjectName(group, type, Objects.toString(key.group(3), ""), key.group(4));
+  }
+
+  /** Reads TYPE[.GROUP]/[NAMESPACE/]NAME. */
+  static ObjectName parse(String text) {
+    Matcher typed = TYPED.matcher(text);
+    if (!typed.matches()) {
+      throw new IllegalArgumentException(
+          "with --kubernetes, give namespace/NAME, crd/NAME, TYPE/NAME or TYPE/NAMESPACE/NAME");
+    }
+    String type = typed.group(1).toLowerCase(Locale.ROOT);
+    type = SHORT_NAMES.getOrDefault(type, type);
+    return new ObjectName(
+        typed.group(2), type, Objects.toString(typed.group(3), ""), typed.group(4));
+  }
+
+  /** Whether this typed name, whose type may be singular and lack a group, means a stored one. */
+  boolean means(ObjectName stored) {
+    return name.equals(stored.name)
+        && namespace.equals(stored.namespace)
+        && (resource.equals(stored.resource) || stored.singulars().anyMatch(resource::equals))
+        && (group.isEmpty()
+            || group.equals(stored.group)
+            || (stored.group.isEmpty() && group.matches("[^.]+|.*\\.k8s\\.io")));
+  }
+
+  /** Returns what the kind may be, in lower case. */
+  Stream<String> singulars() {
+    String stem = resource.replaceFirst("s$", "");
+    return Stream.of(stem, stem.replaceFirst("e$", ""), stem.replaceFirst("ie$", "y"));
+  }
+
+  /** Whether this has one of the built-in resources in a regular expression. */
+  boolean is(String resources) {
+    return group.isEmpty() && resource.matches(resources);
+  }
+
+  /** Returns the namespace and the CRD without which this object cannot exist. */
+  List<ObjectName> containers() {
+    boolean builtIn = group.isEmpty() || group.matches("api(extensions|registration)\\.k8s\\.io");
+    return Stream.of(
+            new ObjectName("", "namespaces", "", namespace),
+            new ObjectName("apiextensions.k8s.io", CRDS, "", builtIn ? "" : resource + "." + group))
+        .filter(container -> !container.name.isEmpty())
+        .toList();
+  }
+}
