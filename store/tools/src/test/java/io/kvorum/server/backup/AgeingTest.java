@@ -56,7 +56,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("integration")
 class AgeingTest {
   private static final long SEED = Long.getLong("kvorum.seed", 1);
-  private static final int DAYS = Integer.getInteger("kvorum.days", 30);
+  private static final int DAYS = Math.max(30, Integer.getInteger("kvorum.days", 30));
   private static final Duration STEP = Duration.ofHours(3);
   private static final int STEPS_A_DAY = 8;
   private static final int STEPS_A_BACKUP = 4;
@@ -341,15 +341,14 @@ class AgeingTest {
     daily.computeIfAbsent(name, _ -> new ArrayList<>()).add(value);
   }
 
-  /**
-   * Compares the mean of each later ten days with the peak of the days in which the retention
-   * fills.
-   */
+  /** Compares the mean of each later month with the peak of the days until pruning is steady. */
   private static void assertLevel(String name, List<Long> values) {
-    long peak = Collections.max(values.subList(0, 15));
-    for (int day = 15; day + 10 <= values.size(); day++) {
-      long sum = values.subList(day, day + 10).stream().mapToLong(Long::longValue).sum();
-      assertThat(sum / 10).as("%s from day %d", name, day).isLessThanOrEqualTo(peak * 13 / 10);
+    int steady = 2 * JUMP_EVERY_DAYS;
+    long peak = Collections.max(values.subList(0, steady));
+    int days = Math.min(30, values.size() - steady);
+    for (int day = steady; day + days <= values.size(); day++) {
+      long sum = values.subList(day, day + days).stream().mapToLong(Long::longValue).sum();
+      assertThat(sum / days).as("%s from day %d", name, day).isLessThanOrEqualTo(peak * 12 / 10);
     }
   }
 }
