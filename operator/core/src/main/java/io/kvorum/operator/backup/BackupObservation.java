@@ -35,8 +35,10 @@ public record BackupObservation(
     return backups.stream().filter(one -> one.getSpec().clusterRef().equals(backup.getSpec().clusterRef())).toList();
   }
 
+  /** Returns whether the cluster's continuous deltas go to this backup's destination. */
   boolean takesDeltas() {
-    return cluster.map(one -> one.getSpec().backup()).filter(BackupSpec::continuous).isPresent();
+    BackupSpec.Destination named = backup.getSpec().destination();
+    return cluster.map(one -> one.getSpec().backup()).filter(spec -> spec.continuous() && (named == null || named.equals(spec.destination()))).isPresent();
   }
 
   /** Returns the same moment for another backup of the same cluster, without its Jobs. */

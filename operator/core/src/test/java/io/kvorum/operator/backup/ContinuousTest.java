@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec.Type;
+import io.kvorum.operator.desired.BackupJob.Kind;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.model.Specs;
 import java.time.Duration;
@@ -74,5 +75,16 @@ class ContinuousTest {
     wanted(true);
     world.members("c-0 LEADER", "c-1 VOTER");
     assertThat(due()).isEmpty();
+  }
+
+  @Test
+  void onlyTheDestinationOfTheDeltasMustCloseItsChains() {
+    wanted(true);
+    world.backup("default", Map.of());
+    world.backup("same", Map.of("destination", Map.of("s3", Map.of("bucket", "b"))));
+    world.backup("offsite", Map.of("destination", Map.of("s3", Map.of("bucket", "other"))));
+    assertThat(JobScope.environment(Kind.BACKUP, world.observe("default"))).containsEntry("KVORUM_BACKUP_CLOSE_CHAIN", "true");
+    assertThat(JobScope.environment(Kind.BACKUP, world.observe("same"))).containsEntry("KVORUM_BACKUP_CLOSE_CHAIN", "true");
+    assertThat(JobScope.environment(Kind.BACKUP, world.observe("offsite"))).isEmpty();
   }
 }
