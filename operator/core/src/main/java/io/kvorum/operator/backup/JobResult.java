@@ -21,13 +21,14 @@ import java.util.Optional;
  * @param deferred the backup is to be deleted, but the storage still locks it
  * @param timeWarning why a restore to a time may be incomplete
  * @param hole which writes before a full backup no backup covers
+ * @param full the id of the full backup of a delta's chain
  */
 @JsonIgnoreProperties(ignoreUnknown = true)
 public record JobResult(
     boolean ok, String command, String reason, String message, String id, String type, String uri, String sha256, long sizeBytes, long newBytes,
     long fromRevision, long toRevision, String clusterID, String version, long contentHash, long contentHashRevision, long contentHashCompactRevision,
     String previous, String previousSha256, String member, double seconds, long restoredRevision, boolean hashMatched, String toTime, String lockWarning,
-    boolean deferred, String timeWarning, String hole) {
+    boolean deferred, String timeWarning, String hole, String full) {
   /** Reason: the chain cannot take a delta any more. */
   public static final String DELTA_GAP = "DeltaGap";
 
@@ -45,6 +46,8 @@ public record JobResult(
 
   /** Reason: the repository holds only other clusters' backups. */
   public static final String FOREIGN_REPOSITORY = "ForeignRepository";
+
+  private static final String CLOSING_DELTA = "Z-run-0000";
 
   private static final ObjectReader READER =
       new ObjectMapper().readerFor(JobResult.class).without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
@@ -66,6 +69,12 @@ public record JobResult(
     lockWarning = text(lockWarning);
     timeWarning = text(timeWarning);
     hole = text(hole);
+    full = text(full);
+    // A full backup that fails can leave its closing delta, which has no KvorumBackup that would link the next delta to the chain.
+    if (previous.endsWith(CLOSING_DELTA) && !full.isEmpty()) {
+      previous = full;
+      previousSha256 = "";
+    }
   }
 
   private static String text(String given) {
@@ -83,7 +92,7 @@ public record JobResult(
 
   /** Returns the result for a Job whose pod was stopped from outside, so that its command left none. */
   public static JobResult evicted(String message) {
-    return new JobResult(false, "", "Evicted", message, "", "", "", "", 0, 0, 0, 0, "", "", 0, 0, 0, "", "", "", 0, 0, false, "", "", false, "", "");
+    return new JobResult(false, "", "Evicted", message, "", "", "", "", 0, 0, 0, 0, "", "", 0, 0, 0, "", "", "", 0, 0, false, "", "", false, "", "", "");
   }
 
   /** The time up to which the backup has all writes, as statuses show times; empty if the result has none. */

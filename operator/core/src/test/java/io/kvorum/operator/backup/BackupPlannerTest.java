@@ -401,4 +401,11 @@ class BackupPlannerTest {
     world.succeed("x", world.taken("x", "full", 42, ""));
     assertThat(world.pass("x").status().message()).isEmpty();
   }
+
+  @Test
+  void a_delta_after_the_closing_delta_of_a_failed_full_backup_stays_linked_to_its_chain() {
+    String result = "{\"ok\":true,\"command\":\"backup\",\"previous\":\"%s\",\"full\":\"nightly\"}";
+    assertThat(JobResult.parse(result.formatted("20270102T030000Z-run-0000")).orElseThrow().previous()).isEqualTo("nightly");
+    assertThat(JobResult.parse(result.formatted("demo-delta-1")).orElseThrow().previous()).isEqualTo("demo-delta-1");
+  }
 }
