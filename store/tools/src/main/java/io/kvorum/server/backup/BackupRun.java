@@ -324,7 +324,8 @@ final class BackupRun {
     running.log(fromIndex + 1, log);
     log.end();
     sentBytes.addAndGet(log.sentBytes());
-    Times times = times(begun, log, last, hasLeader);
+    Times claimed = times(begun, log, last, hasLeader);
+    Times times = earlier.map(history -> claimed.checkedAgainst(history, fromIndex)).orElse(claimed);
     Optional<PublishedBackup> end = earlier.filter(settings.continuous).map(history -> history.chains().getLast().getLast());
     if (end.isPresent() && Hole.opens(end.get().manifest().span(), fromIndex, times.from)) {
       close(end.get(), running, started, hasLeader);
@@ -389,7 +390,18 @@ final class BackupRun {
     return begun.getHistoryId().isEmpty() ? Optional.empty() : Optional.of(new BackupManifest.History(begun.getHistoryId(), begun.getHistoryOrigin()));
   }
 
-  private record Times(Instant from, Instant to) {}
+  private record Times(Instant from, Instant to) {
+    private static final long SKEW_SECONDS_MAX = 60;
+
+    /** A checkpoint that is dated before a backup of earlier entries had a wrong clock, so its own backup covers no time before its end. */
+    Times checkedAgainst(HistoryBackups earlier, long checkpointIndex) {
+      boolean contradicted =
+          earlier.backups().stream()
+              .map(backup -> backup.manifest().span())
+              .anyMatch(span -> span.toIndex() < checkpointIndex && span.toTime().isAfter(from.plusSeconds(SKEW_SECONDS_MAX)) && span.toTime().isBefore(to));
+      return contradicted ? new Times(to, to) : this;
+    }
+  }
 
   /**
    * From: of the checkpoint's entry; when the log does not tell, of the first one behind it. To: what a member has when it is frozen is all that was committed a margin of time before; and

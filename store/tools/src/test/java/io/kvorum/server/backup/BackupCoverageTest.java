@@ -8,6 +8,8 @@ import io.grpc.Status;
 import io.kvorum.protocol.v1.BackupBeginResponse;
 import io.kvorum.protocol.v1.BackupLogChunk;
 import io.kvorum.server.backup.repository.BackupFailPoints;
+import io.kvorum.server.base.Await;
+import io.kvorum.server.duty.FastClock;
 import io.kvorum.server.runtime.LoneMember;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -232,5 +234,36 @@ class BackupCoverageTest {
     backup("b", "full");
     assertThat(world.run(0, "backup", "delete", "--id=a", "--cascade").getAsJsonArray("deleted"))
         .hasSize(3);
+  }
+
+  @Test
+  void aCheckpointFromAClockThatWasBehindClaimsNoEarlierTimes() throws Exception {
+    FastClock clock = new FastClock();
+    world.clock = clock;
+    try (AgeingCluster cluster = new AgeingCluster(temp, clock)) {
+      cluster.startStopped();
+      var node = cluster.nodes.getFirst();
+      Await.until(
+          "the history has an id",
+          () -> {
+            clock.advance(Duration.ofSeconds(1));
+            return !node.describe().getHistoryId().isEmpty();
+          });
+      world.run(0, "backup", "--endpoints=" + node.url, "--id=a");
+      Instant beforeWrite = clock.instant().plus(Duration.ofHours(1));
+      clock.jump(Duration.ofDays(-365));
+      Await.accepted(60, () -> BackupWorld.put(node.channel, "k", 10));
+      node.stop();
+      clock.jump(Duration.ofDays(366));
+      cluster.startStopped();
+      Await.accepted(60, () -> BackupWorld.put(node.channel, "k", 10));
+      world.run(0, "backup", "--endpoints=" + node.url, "--id=b");
+
+      JsonObject refused =
+          world.run(
+              1, "restore", "--time=" + beforeWrite, "--data-dir=" + temp.resolve("restored"));
+      assertThat(refused.get("reason").getAsString()).isEqualTo("NotFound");
+      assertThat(restore("--latest").get("id").getAsString()).isEqualTo("b");
+    }
   }
 }
