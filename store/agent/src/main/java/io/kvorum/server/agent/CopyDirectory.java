@@ -74,6 +74,7 @@ final class CopyDirectory implements AutoCloseable {
   /** Opens the directory again if the host has cleaned it. A temporary one gets a new name, because any user can take the old one. */
   synchronized Path prepare() throws IOException {
     if (lockKey.isEmpty() || !lockKey.equals(readLockKey())) {
+      Files.createDirectories(path.toAbsolutePath().getParent());
       CopyDirectory next = open(given);
       close();
       path = next.path;

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class CopyDirectoryTest {
   @Test
@@ -20,6 +21,18 @@ class CopyDirectoryTest {
       assertThat(killed).doesNotExist();
       assertThat(next.path()).doesNotExist();
       assertThat(running.path()).exists();
+    }
+  }
+
+  @Test
+  void aRemovedTemporaryDirectoryIsCreatedAgain(@TempDir Path temp) throws IOException {
+    Path own = Files.createDirectory(temp.resolve("own"));
+    String usual = System.setProperty("java.io.tmpdir", own.toString());
+    try (CopyDirectory directory = CopyDirectory.open(null)) {
+      Files.move(own, temp.resolve("removed"));
+      assertThat(directory.prepare()).isDirectory().hasParent(own);
+    } finally {
+      System.setProperty("java.io.tmpdir", usual);
     }
   }
 }

@@ -61,6 +61,7 @@ public final class ControlSocket implements AutoCloseable {
   public synchronized void restore() throws IOException {
     ServerSocketChannel old = listening;
     if (old.isOpen() && !CheckedFiles.exists(path)) {
+      Files.createDirectories(path.toAbsolutePath().getParent());
       listen();
       old.close();
     }
