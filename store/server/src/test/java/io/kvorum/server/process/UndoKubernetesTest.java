@@ -230,6 +230,7 @@ class UndoKubernetesTest {
     long before = world.delete("/registry/services/").getHeader().getRevision();
     world.run("undo --kubernetes crd/widgets.example.com --apply").output();
     world.run("undo --kubernetes Service/shop/front --apply").output();
+    assertThat(world.run("undo --kubernetes deploy/shop/web").output()).contains("1 to create");
     assertThat(created(before))
         .containsExactly(CRD, "example.com/widgets/shop/w", "services/specs/shop/front");
   }

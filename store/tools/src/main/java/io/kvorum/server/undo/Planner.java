@@ -1,8 +1,10 @@
 package io.kvorum.server.undo;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.client.KeyStream;
 import io.kvorum.client.KubernetesObject;
 import io.kvorum.client.KubernetesValues;
+import io.kvorum.client.ObjectPlanner;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveRequest;
 import io.kvorum.protocol.mvccpb.KeyValue;
@@ -11,6 +13,7 @@ import io.kvorum.server.undo.Report.Action;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Comparator;
+import java.util.Optional;
 
 /**
  * Compares the wanted keys with the present ones, and writes the changes as delimited pairs. The
@@ -22,6 +25,8 @@ import java.util.Comparator;
  */
 record Planner(
     Session session, long base, LaterDeletions deleted, Leases leases, boolean ownLeases) {
+  private static final int SELECTION_MEBIBYTES_MAX = 128;
+
   enum Leases {
     SKIP,
     LIVE,
@@ -29,7 +34,7 @@ record Planner(
   }
 
   /** Returns the size of the changes in bytes. */
-  long run(Source.Keys source, Source.Keys target, OutputStream plan, Report report)
+  long run(KeyStream source, KeyStream target, OutputStream plan, Report report)
       throws IOException, InterruptedException {
     var keyOrder = ByteString.unsignedLexicographicalComparator();
     var pairOrder = Comparator.nullsLast(Comparator.comparing(KeyValue::getKey, keyOrder));
@@ -42,6 +47,21 @@ record Planner(
       now = order >= 0 ? target.next() : now;
     }
     return bytes;
+  }
+
+  /** Plans the creation of Kubernetes objects instead. */
+  void runObjects(ByteString registry, KeyStream source, KeyStream target, OutputStream plan, Report report)
+      throws IOException, InterruptedException {
+    var objects = new ObjectPlanner(registry, SELECTION_MEBIBYTES_MAX);
+    for (var step : objects.run(source, target, deleted::contains)) {
+      var note = Optional.of(step.note()).filter(text -> !text.isEmpty());
+      if (step.action() == ObjectPlanner.Action.CREATE) {
+        report.key(Action.CREATE, step.pair().getKey(), note);
+        step.pair().toBuilder().setModRevision(0).build().writeDelimitedTo(plan);
+      } else {
+        report.key(Action.valueOf(step.action().name()), step.pair().getKey(), note);
+      }
+    }
   }
 
   private int compare(KeyValue old, KeyValue now, OutputStream plan, Report report)

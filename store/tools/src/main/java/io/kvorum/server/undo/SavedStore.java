@@ -1,5 +1,7 @@
 package io.kvorum.server.undo;
 
+import io.kvorum.client.KeyStream;
+import io.kvorum.client.ObjectName;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.ReadView;
@@ -204,7 +206,7 @@ final class SavedStore implements AutoCloseable {
       throw uncovered(revision, oldestLive);
     }
     var rows = view.scan(keys.key().toByteArray(), keys.end().toByteArray(), revision);
-    Source.Keys pairs = () -> rows.hasNext() ? KeyValue.parseFrom(rows.next().toByteArray()) : null;
+    KeyStream pairs = () -> rows.hasNext() ? KeyValue.parseFrom(rows.next().toByteArray()) : null;
     return new Source(name, revision, timeOf(revision), pairs);
   }
 
@@ -254,13 +256,14 @@ final class SavedStore implements AutoCloseable {
     return first;
   }
 
-  /** Returns the revision of the last deletion of such a key, or 0. It reads the newest first. */
-  long lastDeletion(Predicate<KeyValue> wanted) throws IOException, InterruptedException {
+  /** Returns the revision of the last deletion of an object. It reads the newest first. */
+  long lastDeletion(ObjectName wanted) throws IOException, InterruptedException {
     AtomicLong found = new AtomicLong();
     Sink sink =
         (events, _) ->
             events.stream()
-                .filter(it -> it.getType() == Event.EventType.DELETE && wanted.test(it.getKv()))
+                .filter(it -> it.getType() == Event.EventType.DELETE)
+.filter(it -> wanted.means(ObjectName.of(range.key(), it.getKv())))
                 .forEach(deletion -> found.set(deletion.getKv().getModRevision()));
     if (own) {
       new LiveHistory(session, range).read(1, session.revision(range), sink);
@@ -270,6 +273,11 @@ final class SavedStore implements AutoCloseable {
       long first = starts.isEmpty() ? 1 : starts.removeLast();
       changes(first, last, sink);
       last = first - 1;
+    }
+    if (found.get() == 0) {
+      throw new IOException(
+          "no finished deletion of that object was found; check its name, or look further back with"
+              + " --from-backup, --time or --rev");
     }
     return found.get();
   }

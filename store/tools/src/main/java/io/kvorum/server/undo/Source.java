@@ -4,9 +4,9 @@ import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Address;
 import io.kvorum.client.EtcdError;
+import io.kvorum.client.KeyStream;
 import io.kvorum.protocol.etcdserverpb.ClusterGrpc;
 import io.kvorum.protocol.etcdserverpb.MemberListRequest;
-import io.kvorum.protocol.mvccpb.KeyValue;
 import io.kvorum.protocol.v1.RevisionAtRequest;
 import io.kvorum.protocol.v1.TimesGrpc;
 import io.kvorum.protocol.v1.TimesOfRequest;
@@ -20,12 +20,7 @@ import java.util.List;
 import java.util.Set;
 
 /** The keys to restore, at one revision. Its time is 0 if it is unknown. */
-record Source(String name, long revision, long timeMillis, Keys keys) {
-  interface Keys {
-    /** Returns the next pair in key order, or null after the last. */
-    KeyValue next() throws IOException, InterruptedException;
-  }
-
+record Source(String name, long revision, long timeMillis, KeyStream keys) {
   /** Reads a cluster at a time, or else at a revision, or else as it is. 0 means not given. */
   static Source live(String name, Session session, KeyRange range, long revision, long millis)
       throws IOException, InterruptedException {

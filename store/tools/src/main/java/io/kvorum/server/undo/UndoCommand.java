@@ -4,6 +4,9 @@ import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Calls;
 import io.kvorum.client.EtcdError;
+import io.kvorum.client.KeyStream;
+import io.kvorum.client.ObjectName;
+import io.kvorum.client.ObjectSelection;
 import io.kvorum.client.PointInTime;
 import io.kvorum.client.ShellWords;
 import io.kvorum.server.cli.ClientCommand;
@@ -211,16 +214,22 @@ public final class UndoCommand extends ClientCommand {
   }
 
   private Source objects(Session session, long millis) throws IOException, InterruptedException {
-    var selection = new ObjectSelection(ObjectName.parse(key), target, saved);
+    ObjectName wanted = ObjectName.parse(key);
+    Source state;
     if (snapshot != null || millis > 0) {
       // The printed command must also be able to go further back than the backup of that time.
       String named = saved.id;
-      Source state = source(session, target, millis);
+      state = source(session, target, millis);
       saved.id = saved.own ? named : saved.id;
-      return selection.select(state, true);
+    } else {
+      state = saved.at(target, revision > 0 ? revision : saved.lastDeletion(wanted) - 1);
     }
-    long at = revision > 0 ? revision : selection.lastAlive();
-    return selection.select(saved.at(target, at), revision > 0);
+    var selection = ObjectSelection.find(target.key(), wanted, state.keys(), state.revision());
+    KeyRange root = new KeyRange(selection.root().getKey(), ByteString.EMPTY);
+    boolean chosen = snapshot != null || millis > 0 || revision > 0;
+    long at = selection.beforeDeletion(state.revision(), chosen, it -> saved.at(root, it).keys().next());
+    Source all = saved.at(target, at);
+    return new Source(all.name(), at, all.timeMillis(), selection.narrow(all.keys()));
   }
 
   private Source source(Session origin, KeyRange from, long millis)
@@ -264,9 +273,9 @@ public final class UndoCommand extends ClientCommand {
     long bytes = 0;
     OutputStream file = apply ? Files.newOutputStream(plan) : OutputStream.nullOutputStream();
     try (OutputStream out = new BufferedOutputStream(file)) {
-      Source.Keys present = session.keys(target, 0)::next;
+      KeyStream present = session.keys(target, 0)::next;
       if (kubernetes) {
-        new ObjectPlanner(target, report).run(renamed(source.keys()), present, deleted, out);
+        planner.runObjects(target.key(), renamed(source.keys()), present, out, report);
       } else {
         bytes = planner.run(renamed(source.keys()), present, out, report);
       }
@@ -350,7 +359,7 @@ public final class UndoCommand extends ClientCommand {
   }
 
   /** Moves the keys to the target, and fails if there are none, as after a typing error. */
-  private Source.Keys renamed(Source.Keys keys) {
+  private KeyStream renamed(KeyStream keys) {
     ByteString head = ByteString.copyFrom(ArgumentBytes.of(to));
     int length = ArgumentBytes.of(key).length;
     AtomicBoolean mayEnd = new AtomicBoolean(allowEmpty);

@@ -1,7 +1,7 @@
-package io.kvorum.server.undo;
+package io.kvorum.client;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.protocol.mvccpb.KeyValue;
-import io.kvorum.server.cli.KeyRange;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -14,8 +14,8 @@ import java.util.stream.Stream;
  * The name of a Kubernetes object. The API server's keys have no group for most built-in types, so
  * it is empty for them, as the namespace is for an object without one.
  */
-record ObjectName(String group, String resource, String namespace, String name) {
-  static final String CRDS = "customresourcedefinitions";
+public record ObjectName(String group, String resource, String namespace, String name) {
+  private static final String CRDS = "customresourcedefinitions";
 
   private static final Pattern KEY =
       Pattern.compile("(?:([^/.]*\\.[^/]*)/|services/)?+([^/]+)/(?:([^/]+)/)?([^/]+)");
@@ -30,12 +30,18 @@ record ObjectName(String group, String resource, String namespace, String name) 
           "ingresses",
           "controllers",
           "replicationcontrollers");
-  private static final Map<String, String> SHORT_NAMES =
-      Map.of("ns", "namespaces", "crd", CRDS, "pvc", "persistentvolumeclaims");
+
+  /** The short names that kubectl has for the common types. */
+  private static final String SHORT_NAMES =
+      "cj=cronjob cm=configmap crd=customresourcedefinition crds=customresourcedefinition"
+          + " deploy=deployment ds=daemonset hpa=horizontalpodautoscaler ing=ingress"
+          + " netpol=networkpolicy ns=namespace pdb=poddisruptionbudget pv=persistentvolume"
+          + " pvc=persistentvolumeclaim sa=serviceaccount sc=storageclass sts=statefulset"
+          + " svc=service";
 
   /** Reads a key below the API server's prefix. A key of another form gets no resource. */
-  static ObjectName of(KeyRange registry, KeyValue pair) {
-    Matcher key = KEY.matcher(pair.getKey().substring(registry.key().size()).toStringUtf8());
+  public static ObjectName of(ByteString registry, KeyValue pair) {
+    Matcher key = KEY.matcher(pair.getKey().substring(registry.size()).toStringUtf8());
     if (!key.matches()) {
       return new ObjectName("", "", "", "");
     }
@@ -46,20 +52,21 @@ record ObjectName(String group, String resource, String namespace, String name) 
   }
 
   /** Reads TYPE[.GROUP]/[NAMESPACE/]NAME. */
-  static ObjectName parse(String text) {
+  public static ObjectName parse(String text) {
     Matcher typed = TYPED.matcher(text);
     if (!typed.matches()) {
       throw new IllegalArgumentException(
           "with --kubernetes, give namespace/NAME, crd/NAME, TYPE/NAME or TYPE/NAMESPACE/NAME");
     }
     String type = typed.group(1).toLowerCase(Locale.ROOT);
-    type = SHORT_NAMES.getOrDefault(type, type);
+    Matcher full = Pattern.compile("\\b" + Pattern.quote(type) + "=(\\w+)").matcher(SHORT_NAMES);
+    type = full.find() ? full.group(1) : type;
     return new ObjectName(
         typed.group(2), type, Objects.toString(typed.group(3), ""), typed.group(4));
   }
 
   /** Whether this typed name, whose type may be singular and lack a group, means a stored one. */
-  boolean means(ObjectName stored) {
+  public boolean means(ObjectName stored) {
     return name.equals(stored.name)
         && namespace.equals(stored.namespace)
         && (resource.equals(stored.resource) || stored.singulars().anyMatch(resource::equals))
@@ -74,9 +81,13 @@ record ObjectName(String group, String resource, String namespace, String name) 
     return Stream.of(stem, stem.replaceFirst("e$", ""), stem.replaceFirst("ie$", "y"));
   }
 
-  /** Whether this has one of the built-in resources in a regular expression. */
+  /** Whether this has one of the built-in resources in a list such as "pods|events". */
   boolean is(String resources) {
-    return group.isEmpty() && resource.matches(resources);
+    return group.isEmpty() && List.of(resources.split("\\|")).contains(resource);
+  }
+
+  boolean isContainer() {
+    return is("namespaces") || resource.equals(CRDS);
   }
 
   /** Returns the namespace and the CRD without which this object cannot exist. */

@@ -1,11 +1,8 @@
-package io.kvorum.server.undo;
+package io.kvorum.client;
 
-import io.kvorum.client.KubernetesObject;
+import com.google.protobuf.ByteString;
 import io.kvorum.protocol.mvccpb.KeyValue;
-import io.kvorum.server.cli.KeyRange;
-import io.kvorum.server.undo.Report.Action;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -18,15 +15,15 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Plans the creation of the missing objects of a selection, in the format of {@link Planner}.
- * Controllers act on each object at once, so it comes after all that it needs. It keeps the
- * selection, and the name and UID of each live object, in memory.
+ * Plans the creation of the missing objects of an {@link ObjectSelection}. Controllers act on each
+ * object at once, so it comes after all that it needs. It keeps the selection in memory, and the
+ * names of the live objects on which that can depend. An instance makes one plan.
  */
-final class ObjectPlanner {
-  private static final long SELECTION_BYTES_MAX = 128 << 20;
+public final class ObjectPlanner {
   private static final String REMADE_BY_OWNER =
       "pods|replicasets|controllerrevisions|endpointslices";
   private static final String USED_BY_PODS =
@@ -34,8 +31,20 @@ final class ObjectPlanner {
 
   private record Item(ObjectName name, KeyValue pair, int rank) {}
 
-  private final KeyRange registry;
-  private final Report report;
+  /** What happens to an object. */
+  public enum Action {
+    CREATE,
+    EXISTS,
+    UNSAFE,
+    CONFLICT
+  }
+
+  /** One line of the plan. The note names the object, and why it is left out. */
+  public record Step(Action action, KeyValue pair, String note) {}
+
+  private final ByteString registry;
+  private final long selectionMebibytesMax;
+  private final List<Step> steps = new ArrayList<>();
 
   /** What exists and is not being deleted, or is planned. */
   private final Set<ObjectName> present = new HashSet<>();
@@ -47,46 +56,63 @@ final class ObjectPlanner {
   /** The UID of the claim for which each usable volume is reserved, or the empty string. */
   private final Map<String, String> volumes = new HashMap<>();
 
-  ObjectPlanner(KeyRange registry, Report report) {
+  public ObjectPlanner(ByteString registry, long selectionMebibytesMax) {
     this.registry = registry;
-    this.report = report;
+    this.selectionMebibytesMax = selectionMebibytesMax;
   }
 
-  void run(Source.Keys source, Source.Keys live, LaterDeletions deleted, OutputStream plan)
+  /** Returns the steps in order. A key that was deleted since the preview is a conflict. */
+  public List<Step> run(KeyStream source, KeyStream live, Predicate<ByteString> deleted)
       throws IOException, InterruptedException {
     Map<ObjectName, Item> missing = new LinkedHashMap<>();
+    Set<String> ownerNames = new HashSet<>();
     long bytes = 0;
     for (KeyValue pair; (pair = source.next()) != null; ) {
       ObjectName name = ObjectName.of(registry, pair);
       KubernetesObject object = new KubernetesObject(pair.getValue());
       if (pair.getLease() == 0 && !object.isDeleting() && !isRemade(name, object)) {
         missing.put(name, new Item(name, pair, rank(name, object)));
-        if ((bytes += pair.getSerializedSize()) > SELECTION_BYTES_MAX) {
-          throw new IOException("the selection exceeds 128 MiB; undo its prefixes one by one");
+        ownerNames.addAll(object.all("metadata.ownerReferences.name", 1, 13, 3));
+        if ((bytes += pair.getSerializedSize()) > selectionMebibytesMax << 20) {
+          throw new IOException(
+              "the selection exceeds "
+                  + selectionMebibytesMax
+                  + " MiB; restore it in parts with kvorum undo");
         }
       }
     }
     for (KeyValue pair; (pair = live.next()) != null; ) {
       ObjectName name = ObjectName.of(registry, pair);
-      KubernetesObject object = new KubernetesObject(pair.getValue());
-      register(name, object);
+      if (name.isContainer()
+          || name.is("services|persistentvolumes")
+          || ownerNames.contains(name.name())) {
+        register(name, new KubernetesObject(pair.getValue()));
+      }
       if (missing.remove(name) != null) {
-        var note = KubernetesObject.summary(pair.getValue());
-        report.key(object.isDeleting() ? Action.UNSAFE : Action.EXISTS, pair.getKey(), note);
+        add(
+            new KubernetesObject(pair.getValue()).isDeleting() ? Action.UNSAFE : Action.EXISTS,
+            pair,
+            "");
       }
     }
     List<Item> items = new ArrayList<>(missing.values());
     items.sort(Comparator.comparingInt(Item::rank));
-    plan(new ArrayDeque<>(items), deleted, plan);
+    plan(new ArrayDeque<>(items), deleted);
+    return steps;
+  }
+
+  private void add(Action action, KeyValue pair, String reason) {
+    var parts = Stream.of(reason, KubernetesObject.summary(pair.getValue()).orElse(""));
+    steps.add(
+        new Step(action, pair, String.join("; ", parts.filter(it -> !it.isEmpty()).toList())));
   }
 
   /** An object whose owner is missing waits, and directly follows that owner if it comes. */
-  private void plan(Deque<Item> queue, LaterDeletions deleted, OutputStream plan)
-      throws IOException {
-    Map<String, List<Item>> waiting = new LinkedHashMap<>();
+  private void plan(Deque<Item> queue, Predicate<ByteString> deleted) {
+    Map<String, Deque<Item>> waiting = new LinkedHashMap<>();
     // Namespaces and CRDs count from the start, because the default ServiceAccount precedes them.
     queue.stream()
-        .filter(item -> item.rank == 1 && !deleted.contains(item.pair.getKey()))
+        .filter(item -> item.rank == 1 && !deleted.test(item.pair.getKey()))
         .filter(item -> missingOwner(new KubernetesObject(item.pair.getValue())).isEmpty())
         .forEach(item -> present.add(item.name));
     for (Item item : queue) {
@@ -99,28 +125,23 @@ final class ObjectPlanner {
       KubernetesObject object = new KubernetesObject(item.pair.getValue());
       Optional<String> owner = missingOwner(object);
       Optional<String> danger = danger(item.name, object);
-      if (deleted.contains(item.pair.getKey())) {
-        report.key(Action.CONFLICT, item.pair.getKey());
+      if (deleted.test(item.pair.getKey())) {
+        add(Action.CONFLICT, item.pair, "");
       } else if (danger.isPresent()) {
-        report.key(Action.UNSAFE, item.pair.getKey(), danger);
+        add(Action.UNSAFE, item.pair, danger.get());
       } else if (owner.isPresent()) {
-        waiting.computeIfAbsent(owner.get(), _ -> new ArrayList<>()).add(item);
+        waiting.computeIfAbsent(owner.get(), id -> new ArrayDeque<>()).push(item);
       } else {
-        var note =
-            object.isReadable()
-                ? KubernetesObject.summary(item.pair.getValue())
-                : Optional.of("unread: its owners, deletion, volume and address are not checked");
-        report.key(Action.CREATE, item.pair.getKey(), note);
-        item.pair.toBuilder().setModRevision(0).build().writeDelimitedTo(plan);
+        String unread = "unread: its owners, deletion, volume and address are not checked";
+        add(Action.CREATE, item.pair, object.isReadable() ? "" : unread);
         register(item.name, object);
         for (String id : ownerIds(item.name, object)) {
-          Optional.ofNullable(waiting.remove(id))
-              .ifPresent(next -> next.reversed().forEach(queue::push));
+          Optional.ofNullable(waiting.remove(id)).ifPresent(next -> next.forEach(queue::push));
         }
       }
     }
-    for (Item orphan : waiting.values().stream().flatMap(List::stream).toList()) {
-      report.key(Action.UNSAFE, orphan.pair.getKey(), Optional.of("its owner is gone"));
+    for (Item orphan : waiting.values().stream().flatMap(Deque::stream).toList()) {
+      add(Action.UNSAFE, orphan.pair, "its owner is gone");
     }
   }
 
@@ -136,7 +157,7 @@ final class ObjectPlanner {
     if (name.is("serviceaccounts") && name.name().equals("default")) {
       // A new namespace gets one at once, which would lack the image pull secrets.
       return 0;
-    } else if (name.is("namespaces") || name.resource().equals(ObjectName.CRDS)) {
+    } else if (name.isContainer()) {
       return 1;
     } else if (name.is(USED_BY_PODS)) {
       // Anything may own an object that cannot be read.

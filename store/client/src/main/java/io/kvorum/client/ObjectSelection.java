@@ -1,0 +1,75 @@
+package io.kvorum.client;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.protocol.mvccpb.KeyValue;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A Kubernetes object, namespace or CRD with its content.
+ *
+ * @param registry the API server's prefix, with its last slash
+ * @param root a version of the object
+ */
+public record ObjectSelection(ByteString registry, KeyValue root) {
+  /** Reads earlier versions of the object. */
+  public interface Versions {
+    /** Returns null if it did not exist then. */
+    KeyValue at(long revision) throws IOException, InterruptedException;
+  }
+
+  /** Finds the object that a person has named among all keys of a revision. */
+  public static ObjectSelection find(
+      ByteString registry, ObjectName wanted, KeyStream state, long revision)
+      throws IOException, InterruptedException {
+    List<KeyValue> found = new ArrayList<>();
+    for (KeyValue pair; (pair = state.next()) != null; ) {
+      if (wanted.means(ObjectName.of(registry, pair))) {
+        found.add(pair);
+      }
+    }
+    if (found.size() != 1) {
+      throw new IllegalArgumentException(
+          found.isEmpty()
+              ? "revision " + revision + " has no such object; check its name and the time"
+              : "several groups have that type; give TYPE.GROUP, or TYPE.core");
+    }
+    return new ObjectSelection(registry, found.get(0));
+  }
+
+  /**
+   * Returns the revision at which the root was read, or the last one before its deletion began.
+   *
+   * @param chosen whether the user has chosen the revision
+   */
+  public long beforeDeletion(long revision, boolean chosen, Versions versions)
+      throws IOException, InterruptedException {
+    boolean container = ObjectName.of(registry, root).isContainer();
+    if (container && !chosen && !new KubernetesObject(root.getValue()).isReadable()) {
+      throw new IllegalArgumentException(
+          "the object is encrypted, so the start of its deletion is unknown; run kvorum undo with"
+              + " --time or --rev");
+    }
+    for (KeyValue pair = root;
+        pair != null && new KubernetesObject(pair.getValue()).isDeleting(); ) {
+      revision = pair.getModRevision() - 1;
+      pair = versions.at(revision);
+    }
+    return revision;
+  }
+
+  /** Narrows all keys of a revision to the selection. */
+  public KeyStream narrow(KeyStream state) {
+    ObjectName wanted = ObjectName.of(registry, root);
+    return () -> {
+      for (KeyValue pair; (pair = state.next()) != null; ) {
+        ObjectName name = ObjectName.of(registry, pair);
+        if (name.equals(wanted) || name.containers().contains(wanted)) {
+          return pair;
+        }
+      }
+      return null;
+    };
+  }
+}
