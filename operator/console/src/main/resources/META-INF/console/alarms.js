@@ -23,7 +23,7 @@ export function alarms(app, route, { alarms: raised, memberList }) {
       });
     const button = app.account.may.disarm
       ? html`<p><button type="button" @click=${disarm}>Disarm ${alarm}…</button></p>`
-      : html`<p class="muted">To disarm it, run <code>etcdctl alarm disarm</code>.</p>`;
+      : html`<p class="muted"><code>kvorum status</code> prints the command that disarms it in this cluster only.</p>`;
     return html`<div class="bad">${notice('bad', `The ${alarm} alarm is raised for ${members}`, advice(alarm, route), button)}</div>`;
   });
 }

@@ -152,7 +152,7 @@ export class KeysPage {
     if (!items.length && !after) {
       return prefix
         ? notice('rest', 'No such key', html`No key begins with ${foreign(prefix)}. <a href=${there({ deleted: '1' })}>Look for deletions</a>`)
-        : notice('rest', 'The store is empty', html`Write a key with <code>etcdctl put hello world</code>.`);
+        : notice('rest', 'The store is empty', 'Write a key with any etcd client.');
     }
     const link = (item) => {
       const id = base64url(bytesOf(item.key));

@@ -17,7 +17,7 @@ public final class DivergedException extends IOException {
   static DivergedException doubt(String evidence) {
     return new DivergedException(
         evidence
-            + ", so it may have been wiped, restored or rolled back; if its data is right, run"
-            + " `kvorum standby follow --accept-source`");
+            + ", so it may have been wiped, restored or rolled back; if its data is right, add"
+            + " --accept-source to the command that `kvorum standby` prints");
   }
 }

@@ -63,8 +63,8 @@ final class Promoter {
     if (source.lagBehindAnother(local.clusterId()).isPresent()) {
       throw new IOException(
           "its source is itself a standby, so the primary's last writes and leases cannot be"
-              + " checked; promote the source instead, or point --standby-of at the primary and run"
-              + " `kvorum standby follow`");
+              + " checked; promote the source instead, or point --standby-of at the primary and"
+              + " use the action follow of `kvorum standby`");
     }
     revision = check.header().getRevision();
     awaitRevision(revision);

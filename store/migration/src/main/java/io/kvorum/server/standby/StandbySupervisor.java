@@ -510,8 +510,8 @@ public final class StandbySupervisor implements AutoCloseable {
           .ifPresent(status::setProblem);
     } else if (settings.hasSource() && state.getPromotedRevision() == 0) {
       status.setProblem(
-          "the cluster already had data, so --standby-of takes effect only after `kvorum standby"
-              + " follow`");
+          "the cluster already had data, so --standby-of takes effect only after the action"
+              + " follow of `kvorum standby`");
     }
     return status.build();
   }

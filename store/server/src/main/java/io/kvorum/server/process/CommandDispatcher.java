@@ -12,6 +12,7 @@ import io.kvorum.server.backup.RepositoryCommand;
 import io.kvorum.server.backup.VerifyCommand;
 import io.kvorum.server.cli.CommandContext;
 import io.kvorum.server.cli.DelCommand;
+import io.kvorum.server.cli.DisarmCommand;
 import io.kvorum.server.cli.GetCommand;
 import io.kvorum.server.cli.PromoteCommand;
 import io.kvorum.server.cli.PutCommand;
@@ -179,6 +180,7 @@ final class CommandDispatcher {
           case "history" -> new HistoryCommand(shell).commandLine();
           case "watch" -> new WatchCommand(shell).commandLine();
           case "status" -> new StatusCommand(shell).commandLine();
+          case "disarm" -> new DisarmCommand(shell).commandLine();
           case "usage" -> new UsageCommand(shell).commandLine();
           case "quota", "quota list" -> new QuotaListCommand(shell).commandLine();
           case "quota set" -> new QuotaSetCommand(shell).commandLine();

@@ -64,6 +64,7 @@ final class CommandList {
                   new Entry("watch", "Print changes as they happen"),
                   new Entry("history", "List the past changes of a key or a prefix, with times"),
                   new Entry("status", "Show the members' roles, sizes and alarms"),
+                  new Entry("disarm", "Disarm an alarm"),
                   new Entry("usage", "Show which prefixes fill the store"),
                   new Entry("quota", "List the quotas by prefix; also: quota set, quota delete"),
                   new Entry("top", "Show which clients load the cluster"),
@@ -100,6 +101,7 @@ final class CommandList {
       watch app/ --prefix
       history app/ --prefix --since 2h
       status --cluster
+      disarm NOSPACE
       usage app/ --depth 2
       quota list
       quota set app/ --max-keys 10000

@@ -114,7 +114,8 @@ class ClientCommandsTest {
     var alarm = AlarmRequest.newBuilder().setMemberID(7).setAlarm(AlarmType.NOSPACE);
     maintenance.alarm(alarm.setAction(AlarmRequest.AlarmAction.ACTIVATE).build());
     try {
-      assertThat(kvorum("status").error(1)).contains("writes are refused", "alarm disarm");
+      assertThat(kvorum("status").error(1))
+          .contains("writes are refused", "disarm NOSPACE --target=");
     } finally {
       maintenance.alarm(alarm.setAction(AlarmRequest.AlarmAction.DEACTIVATE).build());
     }

@@ -9,6 +9,8 @@ import io.kvorum.client.ConnectionLimits;
 import io.kvorum.client.ConnectionSettings;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.PointInTime;
+import io.kvorum.protocol.etcdserverpb.ClusterGrpc;
+import io.kvorum.protocol.etcdserverpb.MemberListRequest;
 import io.kvorum.server.config.GoSyntax;
 import java.io.IOException;
 import java.time.Duration;
@@ -42,6 +44,9 @@ public abstract class ClientCommand implements Callable<Integer> {
       fallbackValue = "true",
       description = "print keys and values as hexadecimal escapes")
   private boolean hex;
+
+  @Option(names = "--target", paramLabel = "ID", description = "refuse other clusters or histories")
+  private String expectedTarget;
 
   @Mixin private OutputOptions output;
 
@@ -134,8 +139,31 @@ public abstract class ClientCommand implements Callable<Integer> {
     return spec.commandLine().getParseResult().originalArgs();
   }
 
-  protected final Session open() throws IOException {
-    return open(connection.given().withVariables(shell.environment()));
+  protected final CommandText commands() {
+    return new CommandText(spec, shell.environment());
+  }
+
+  protected final Session open() throws IOException, InterruptedException {
+    Session session = open(connection.given().withVariables(shell.environment()));
+    try {
+      if (expectedTarget != null && !expectedTarget.equals(identify(session).toString())) {
+        throw new IllegalArgumentException(
+            "this command was printed for another cluster or history than that at "
+                + session.endpoints()
+                + "; connect as the command that printed it did, or run that one again");
+      }
+      return session;
+    } catch (IOException | InterruptedException | RuntimeException failed) {
+      session.close();
+      throw failed;
+    }
+  }
+
+  /** Identifies the cluster with a call that needs no role, and that no alarm stops. */
+  protected Session.Identity identify(Session session) throws IOException, InterruptedException {
+    var request = MemberListRequest.getDefaultInstance();
+    var list = session.call(Session.Kind.LOCAL_READ, ClusterGrpc.getMemberListMethod(), request);
+    return session.pin(list.getHeader());
   }
 
   protected final Session open(ConnectionSettings settings) throws IOException {

@@ -38,7 +38,7 @@ abstract class InstanceCommand extends ServicesCommand {
   }
 
   @Override
-  protected final int run(Printer printer) throws IOException {
+  protected final int run(Printer printer) throws IOException, InterruptedException {
     if (service.isEmpty() || instance.isEmpty()) {
       throw new IllegalArgumentException("SERVICE and INSTANCE must not be empty");
     }

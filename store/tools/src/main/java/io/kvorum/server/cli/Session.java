@@ -124,10 +124,9 @@ public final class Session implements AutoCloseable {
   }
 
   /** Identifies the cluster. Once another history has responded, no more requests are sent. */
-  public Identity pin(KeyRange range) throws IOException, InterruptedException {
-    long clusterId = header(range).getClusterId();
+  public Identity pin(ResponseHeader response) {
     historyChangesMax = history.id().isEmpty() ? Long.MAX_VALUE : history.changes();
-    return new Identity(MemberIds.hex(clusterId), history.id());
+    return new Identity(MemberIds.hex(response.getClusterId()), history.id());
   }
 
   private Channel tracked(Channel channel) {

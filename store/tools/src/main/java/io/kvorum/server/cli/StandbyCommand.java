@@ -83,6 +83,9 @@ public final class StandbyCommand extends ClientCommand {
         printer.line(
             "If the standby needs a snapshot, it checks that too and may stop again. `kvorum"
                 + " standby` shows the result.");
+      } else if (!printer.isJson() && status.getState() == StandbyStatus.State.DIVERGED) {
+        printer.line(
+            "To follow again:\n  " + commands().bound("standby follow", identify(session)));
       }
       printer.flush();
       return 0;

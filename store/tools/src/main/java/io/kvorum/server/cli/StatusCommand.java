@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import picocli.CommandLine.Command;
 
 /** {@code kvorum status}. It also works with etcd, which reports no repairs and no diagnosis. */
@@ -63,8 +64,9 @@ public final class StatusCommand extends EachMemberCommand {
             .getCausesList()
             .forEach(c -> warn("slow: " + c.getFinding() + " " + c.getAdvice()));
       }
-      Set<String> problems = problems(replies.list());
-      problems.addAll(disagreements(session, replies.list()));
+      List<String> disagreements = disagreements(session, replies.list());
+      Set<String> problems = problems(session, replies.list(), disagreements.isEmpty());
+      problems.addAll(disagreements);
       problems.forEach(this::warn);
       return replies.complete() && problems.isEmpty() ? 0 : FAILED;
     }
@@ -178,16 +180,23 @@ public final class StatusCommand extends EachMemberCommand {
         : EndpointAgreement.problems(() -> EndpointAgreement.ask(session, endpoints));
   }
 
-  private static Set<String> problems(List<Reply<StatusResponse>> replies) {
+  private Set<String> problems(
+      Session session, List<Reply<StatusResponse>> replies, boolean oneCluster) {
     Set<String> problems = new LinkedHashSet<>();
     for (Reply<StatusResponse> reply : replies) {
       for (String error : reply.response().getErrorsList()) {
+        var target = session.pin(reply.response().getHeader());
+        UnaryOperator<String> disarm =
+            alarm ->
+                oneCluster ? ", then run:\n  " + commands().bound("disarm " + alarm, target) : "";
         if (error.contains("NOSPACE")) {
           problems.add(
-              "writes are refused because of a NOSPACE alarm: free space or raise the quota, then"
-                  + " run etcdctl alarm disarm");
+              "writes are refused because of a NOSPACE alarm: free space or raise the quota"
+                  + disarm.apply("NOSPACE"));
         } else if (error.contains("CORRUPT")) {
-          problems.add("a member's data is corrupt; etcdctl alarm list names it");
+          problems.add(
+              "a member's data is corrupt; etcdctl alarm list names it. Replace that member"
+                  + disarm.apply("CORRUPT"));
         } else {
           problems.add(reply.endpoint() + ": " + error);
         }

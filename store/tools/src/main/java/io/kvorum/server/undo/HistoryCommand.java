@@ -78,7 +78,7 @@ public final class HistoryCommand extends ClientCommand {
           };
       first = Math.max(1, first);
       if (store.isGiven()) {
-        store.connect(shell, session, session.pin(range), range);
+        store.connect(shell, session, session.pin(session.header(range)), range);
         first = Math.max(first, store.startBefore(Instant.ofEpochSecond(sinceSecond)));
       }
       timeSources.addAll(store.own ? session.endpoints() : List.of());

@@ -75,9 +75,6 @@ public final class UndoCommand extends ClientCommand {
   @Option(names = "--base-rev", paramLabel = "N", description = "keep writes after this revision")
   private long base;
 
-  @Option(names = "--target", paramLabel = "ID", description = "refuse other clusters")
-  private String expectedTarget;
-
   @Option(names = "--hash", paramLabel = "HASH", description = "refuse other source data")
   private String expectedHash;
 
@@ -102,7 +99,6 @@ public final class UndoCommand extends ClientCommand {
   @Mixin private SavedPlan kept;
   @Mixin private SavedStore saved;
   private ConnectionOptions other;
-  private CommandText commands;
   private KeyRange target;
   private Session.Identity identity;
   private final CRC32C sourceHash = new CRC32C();
@@ -115,7 +111,6 @@ public final class UndoCommand extends ClientCommand {
 
   @Spec
   void addSourceFlags(CommandSpec command) {
-    commands = new CommandText(command, shell.environment());
     other =
         new ConnectionOptions(
             command, flag -> new String[] {"--from" + flag.option().substring(1)}, Map.of());
@@ -155,13 +150,7 @@ public final class UndoCommand extends ClientCommand {
     try (Session session = open();
         Session origin = remote ? open(other.given()) : session;
         SavedStore store = saved) {
-      identity = session.pin(target);
-      String reached = "cluster " + identity + " at " + session.endpoints();
-      refuse(
-          expectedTarget != null && !expectedTarget.equals(identity.toString()),
-          "this command was printed for another cluster or history than "
-              + reached
-              + "; connect as the preview did, or preview again");
+      String reached = "cluster " + identify(session) + " at " + session.endpoints();
       var header = session.header(target);
       long began = header.getRevision();
       refuse(base > began, "--base-rev is ahead of this cluster, which is at revision " + began);
@@ -213,6 +202,13 @@ public final class UndoCommand extends ClientCommand {
     }
   }
 
+  /** A proxy may serve only keys. */
+  @Override
+  protected Session.Identity identify(Session session) throws IOException, InterruptedException {
+    identity = identity == null ? session.pin(session.header(target)) : identity;
+    return identity;
+  }
+
   private Source objects(Session session, long millis) throws IOException, InterruptedException {
     ObjectName wanted = ObjectName.parse(key);
     Source state;
@@ -249,7 +245,7 @@ public final class UndoCommand extends ClientCommand {
 
   private void findPlan(long at) throws IOException {
     Path own = saved.temporary.directory();
-    String sources = commands.options(name -> name.matches("--from-.*|--cluster|--id"));
+    String sources = commands().options(name -> name.matches("--from-.*|--cluster|--id"));
     String request = List.of(identity, key, at, leases, sources).toString();
     base = apply ? kept.find(own, request, !baseGiven) : base;
     if (!continued && kept.file != null) {
@@ -310,7 +306,7 @@ public final class UndoCommand extends ClientCommand {
         pins += " --plan=" + ShellWords.quote(plan);
       }
       String backup = saved.id == null ? "" : " --id=" + saved.id;
-      String again = commands.of(key, name -> !PINNED.contains(name), backup + pins);
+      String again = commands().of(key, name -> !PINNED.contains(name), backup + pins);
       String lead = apply ? "After an interruption" : "Nothing was written. To apply this";
       report.say(lead + ", run:\n  " + again, "apply", again);
     }
@@ -352,7 +348,7 @@ public final class UndoCommand extends ClientCommand {
         !continued && !writer.lostResponse && made.getMax() - made.getMin() + 1 == made.getCount();
     String first = " --allow-empty --rev=" + (alone ? made.getMin() - 1 : before);
     String last = " --base-rev=" + (alone ? made.getMax() + " --apply" : session.revision(target));
-    String back = commands.of(to, OF_TARGET::contains, first + last + " --target=" + identity);
+    String back = commands().of(to, OF_TARGET::contains, first + last + " --target=" + identity);
     String lead =
         alone ? "undo this run" : "preview undoing all writes to the keys during this run";
     report.say("Done. To " + lead + ":\n  " + back, "undo", back);

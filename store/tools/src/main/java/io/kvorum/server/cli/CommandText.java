@@ -1,30 +1,39 @@
-package io.kvorum.server.undo;
+package io.kvorum.server.cli;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.client.ConnectionFlag;
 import io.kvorum.client.ShellWords;
 import io.kvorum.server.config.ArgumentBytes;
 import io.kvorum.server.quota.PrefixText;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Writes commands for a shell, with the options of the present one but without its secrets. */
-record CommandText(CommandSpec spec, Map<String, String> environment) {
+public record CommandText(CommandSpec spec, Map<String, String> environment) {
+  private static final List<String> CONNECTION =
+      Stream.of(ConnectionFlag.values()).map(ConnectionFlag::option).toList();
+
   /** Returns a command with the connection flags, the options that are kept, and more words. */
-  String of(String key, Predicate<String> kept, String more) {
+  public String of(String key, Predicate<String> kept, String more) {
     String launcher = environment.getOrDefault("KVORUM_UNDO_COMMAND", "");
     StringBuilder text = new StringBuilder(launcher.isEmpty() ? spec.name() : launcher);
     text.append(key.startsWith("-") ? "" : " " + quote(key));
-    var connection = Stream.of(ConnectionFlag.values()).map(ConnectionFlag::option).toList();
     return text
-        + options(kept.or(connection::contains))
+        + options(kept.or(CONNECTION::contains))
         + more
         + (key.startsWith("-") ? " -- " + quote(key) : "");
   }
 
-  String options(Predicate<String> kept) {
+  /** Returns another command that connects as this one did, and refuses any other cluster. */
+  String bound(String words, Session.Identity target) {
+    String program = spec.name().replaceFirst(" .*", "");
+    return program + " " + words + options(CONNECTION::contains) + " --target=" + target;
+  }
+
+  public String options(Predicate<String> kept) {
     StringBuilder text = new StringBuilder();
     for (var option : spec.commandLine().getParseResult().matchedOptionsSet()) {
       String name = option.longestName();
