@@ -86,11 +86,26 @@ class UndoKubernetesTest {
       world.delete("/k/a0");
       world.delete("/k/b0");
       world.run(mirror).output();
+      world.delete("/k/");
+      world.run(mirror).output();
       assertThat(copy.run("history /k/ --prefix").output().lines().skip(1))
           .map(line -> line.substring(0, 8))
-          .hasSize(14)
+          .hasSize(23)
           .doesNotHaveDuplicates();
     }
+  }
+
+  @Test
+  void delGivesEachObjectItsOwnRevisionAndOtherKeysOne() throws Exception {
+    world.put("/k/0", "plain");
+    world.put("/l/a", "plain");
+    world.put("/l/b", "plain");
+    long before = putSixObjects();
+    assertThat(world.run("del /k/ --prefix --prev-kv").output()).startsWith("7\n/k/0\nplain\n").contains(ENCRYPTED);
+    assertThat(world.run("del /l/ --prefix").output()).isEqualTo("2\n");
+    assertThat(putSixObjects()).isEqualTo(before + 7 + 1 + 6);
+    assertThat(world.run("del /k/ --prefix --atomic").output()).isEqualTo("6\n");
+    assertThat(world.put("next", "")).isEqualTo(before + 7 + 1 + 6 + 2);
   }
 
   @Test

@@ -1,5 +1,8 @@
 package io.kvorum.server.cli;
 
+import com.google.protobuf.ByteString;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.client.Calls;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeResponse;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
@@ -44,6 +47,9 @@ public final class DelCommand extends ClientCommand {
   @Option(names = "--dry-run", description = "print the same result, but delete nothing")
   private boolean dryRun;
 
+  @Option(names = "--atomic", description = "use one revision, even for objects of Kubernetes")
+  private boolean atomic;
+
   public DelCommand(CommandContext shell) {
     super(shell);
   }
@@ -61,17 +67,15 @@ public final class DelCommand extends ClientCommand {
               + " give --range to skip this delay");
       Thread.sleep(TIME_TO_CANCEL);
     }
-    DeleteRangeRequest request =
-        DeleteRangeRequest.newBuilder()
-            .setKey(range.key())
-            .setRangeEnd(range.end())
-            .setPrevKv(previous)
-            .build();
     try (Session session = open()) {
+      boolean singly = !atomic && !range.end().isEmpty() && hasObjects(session, range);
+      if (singly) {
+        warn("Kubernetes needs a revision for each key, so this is not atomic; see --atomic");
+      }
       DeleteRangeResponse response =
           dryRun
               ? preview(session, range)
-              : session.call(Session.Kind.WRITE, KVGrpc.getDeleteRangeMethod(), request);
+              : singly ? deleteEach(session, range) : delete(session, range);
       if (printer.isJson()) {
         printer.line(Printer.json(response));
       } else {
@@ -86,13 +90,60 @@ public final class DelCommand extends ClientCommand {
     return 0;
   }
 
-  private DeleteRangeResponse preview(Session session, KeyRange range)
+  private static boolean hasObjects(Session session, KeyRange range)
+      throws IOException, InterruptedException {
+    try {
+      return KeyReader.findsObjects(session::range, range);
+    } catch (StatusRuntimeException failed) {
+      // A user may have the permission to write without that to read.
+      if (Calls.isRefusal(failed.getStatus())) {
+        return false;
+      }
+      throw failed;
+    }
+  }
+
+  private DeleteRangeResponse delete(Session session, KeyRange range)
+      throws IOException, InterruptedException {
+    var request = DeleteRangeRequest.newBuilder().setKey(range.key()).setRangeEnd(range.end());
+    request.setPrevKv(previous);
+    return session.call(Session.Kind.WRITE, KVGrpc.getDeleteRangeMethod(), request.build());
+  }
+
+  /** It skips newer keys, so that it ends although controllers create more. */
+  private DeleteRangeResponse deleteEach(Session session, KeyRange range)
+      throws IOException, InterruptedException {
+    requirePermission(session, range);
+    var total = DeleteRangeResponse.newBuilder().setHeader(session.header(range));
+    long began = total.getHeader().getRevision();
+    KeyReader keys = session.keys(range, 0);
+    try {
+      for (KeyValue pair; (pair = keys.next()) != null; ) {
+        if (pair.getCreateRevision() <= began) {
+          var one = delete(session, new KeyRange(pair.getKey(), ByteString.EMPTY));
+          total.setHeader(one.getHeader()).addAllPrevKvs(one.getPrevKvsList());
+          total.setDeleted(total.getDeleted() + one.getDeleted());
+        }
+      }
+    } catch (IOException | StatusRuntimeException failed) {
+      warn("the command has stopped after " + total.getDeleted() + " keys; repeat it for the rest");
+      throw failed;
+    }
+    return total.build();
+  }
+
+  private static void requirePermission(Session session, KeyRange range)
       throws IOException, InterruptedException {
     // Without a comparison, the second branch never runs, but the server checks its permission.
     var check = TxnRequest.newBuilder();
     var delete = check.addFailureBuilder().getRequestDeleteRangeBuilder();
     delete.setKey(range.key()).setRangeEnd(range.end());
     session.call(Session.Kind.LINEARIZABLE_READ, KVGrpc.getTxnMethod(), check.build());
+  }
+
+  private DeleteRangeResponse preview(Session session, KeyRange range)
+      throws IOException, InterruptedException {
+    requirePermission(session, range);
     var keys = RangeRequest.newBuilder().setKey(range.key()).setRangeEnd(range.end());
     var request = keys.setCountOnly(!previous).build();
     var found = session.call(Session.Kind.LINEARIZABLE_READ, KVGrpc.getRangeMethod(), request);

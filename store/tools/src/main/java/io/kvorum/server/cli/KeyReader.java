@@ -1,12 +1,15 @@
 package io.kvorum.server.cli;
 
+import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
+import io.kvorum.client.KubernetesValues;
 import io.kvorum.client.PageSize;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import java.io.IOException;
+import java.util.List;
 import java.util.function.Function;
 
 /** Reads a range in key order, one page at a time. With revision 0, each page is the newest. */
@@ -16,6 +19,8 @@ public final class KeyReader {
     RangeResponse call(Function<KVGrpc.KVBlockingStub, RangeResponse> call)
         throws IOException, InterruptedException;
   }
+
+  private static final int SAMPLE_KEYS = 64;
 
   private final PageSize size = PageSize.growingTo(10_000);
   private final RangeRequest.Builder request = RangeRequest.newBuilder();
@@ -38,6 +43,27 @@ public final class KeyReader {
       index = 0;
     }
     return index < page.getKvsCount() ? page.getKvs(index++) : null;
+  }
+
+  /**
+   * Whether a range has objects of an API server, judging by its first keys in the usual places.
+   */
+  public static boolean findsObjects(Caller caller, KeyRange range)
+      throws IOException, InterruptedException {
+    for (String root : List.of("/", "/registry/")) {
+      ByteString prefix = ByteString.copyFromUtf8(root);
+      ByteString first = range.key().startsWith(prefix) ? range.key() : prefix;
+      KeyReader keys = new KeyReader(caller, new KeyRange(first, range.end()), 0);
+      KeyValue pair;
+      for (int i = 0;
+          i < SAMPLE_KEYS && range.contains(first) && (pair = keys.next()) != null;
+          i++) {
+        if (pair.getKey().startsWith(prefix) && KubernetesValues.isObject(pair.getValue())) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   public long left() {

@@ -25,7 +25,9 @@ final class Batch {
   private final List<RequestOp> ops = new ArrayList<>();
   private final Set<ByteString> keys = new HashSet<>();
   private long bytes;
-  private boolean seenObjects;
+
+  /** Whether an API server uses the range. It needs a revision for each event, but a deletion has no value that would show whose key it is. */
+  boolean seenObjects;
 
   boolean isEmpty() {
     return ops.isEmpty();
@@ -37,14 +39,14 @@ final class Batch {
 
   /** Whether a change of a key can join. */
   boolean takes(KeyValue pair) {
-    return ops.isEmpty() || !KubernetesValues.isObject(pair.getValue()) && ops.size() < OPS_MAX && bytes + pair.getSerializedSize() <= BYTES_MAX && !keys.contains(pair.getKey());
+    boolean object = pair.getVersion() == 0 ? seenObjects && pair.getKey().byteAt(0) == '/' : KubernetesValues.isObject(pair.getValue());
+    return ops.isEmpty() || !object && ops.size() < OPS_MAX && bytes + pair.getSerializedSize() <= BYTES_MAX && !keys.contains(pair.getKey());
   }
 
   /** Whether all changes of one revision can join; no key comes twice in one. */
   boolean takesAll(List<Event> changes) {
     long more = 0;
     for (Event change : changes) {
-      // An API server needs a revision for each event, but a deletion has no value that would show whose key it is.
       if (seenObjects || change.getKv().getKey().startsWith(REGISTRY) || keys.contains(change.getKv().getKey())) {
         return false;
       }

@@ -102,6 +102,7 @@ final class Mirror {
     }
     reached = position.revision();
     leases.adopt(position, span);
+    batch.seenObjects = KeyReader.findsObjects(other::kv, span);
     if (position.copying()) {
       copy();
     }
