@@ -201,6 +201,11 @@
         <version>${project.version}</version>
       </dependency>
       <dependency>
+        <groupId>io.kubernetes</groupId>
+        <artifactId>client-java-proto</artifactId>
+        <version>27.0.1</version>
+      </dependency>
+      <dependency>
         <groupId>io.kvorum</groupId>
         <artifactId>kvorum-bbolt</artifactId>
         <version>${project.version}</version>

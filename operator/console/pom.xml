@@ -28,7 +28,6 @@
       <!-- The schemas of the protobuf values that kube-apiserver stores. -->
       <groupId>io.kubernetes</groupId>
       <artifactId>client-java-proto</artifactId>
-      <version>27.0.1</version>
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.dataformat</groupId>

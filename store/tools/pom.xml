@@ -23,6 +23,12 @@
       <artifactId>kvorum-repository</artifactId>
     </dependency>
     <dependency>
+      <!-- KubernetesFields loads these schemas for a diff. -->
+      <groupId>io.kubernetes</groupId>
+      <artifactId>client-java-proto</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>

@@ -58,6 +58,10 @@ public final class KubernetesObject {
     return envelope.isPresent() || !uid().isEmpty();
   }
 
+  String kind() {
+    return envelope.isEmpty() ? text("kind") : envelope.get().kind();
+  }
+
   public String uid() {
     return text("metadata.uid", 1, 5);
   }
@@ -72,9 +76,9 @@ public final class KubernetesObject {
     if (!object.isReadable()) {
       return KubernetesValues.describe(value);
     }
-    String kind = object.envelope.isEmpty() ? object.text("kind") : object.envelope.get().kind();
     String in = object.text("metadata.namespace", 1, 3);
-    String name = kind + " " + (in.isEmpty() ? "" : in + "/") + object.text("metadata.name", 1, 1);
+    String name =
+        object.kind() + " " + (in.isEmpty() ? "" : in + "/") + object.text("metadata.name", 1, 1);
     String state = object.isDeleting() ? ", being deleted" : "";
     return Optional.of(name.replaceAll("\\p{C}", "?") + state);
   }

@@ -88,9 +88,7 @@ public final class KubernetesValues {
     Matcher json = JSON_START.matcher(value);
     return SECRET_KEY.matcher(head(pair.getKey())).find()
         || json.lookingAt() && JSON_SECRET.matcher(value.substring(json.end())).lookingAt()
-        || envelope(pair.getValue())
-            .filter(envelope -> envelope.kind().equals("Secret"))
-            .isPresent();
+        || new KubernetesObject(pair.getValue()).kind().equals("Secret");
   }
 
   private static String head(ByteString bytes) {

@@ -1,6 +1,7 @@
 package io.kvorum.operator.console;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.client.KubernetesFields;
 import io.kvorum.client.KubernetesValues;
 import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.protocol.mvccpb.KeyValue;
@@ -21,22 +22,10 @@ final class KeyValues {
 
   /** Returns printable UTF-8 as text, and anything else as base64. */
   static Responses.Bytes bytes(ByteString bytes) {
-    if (bytes.isValidUtf8()) {
-      String text = bytes.toStringUtf8();
-      if (text.codePoints().allMatch(KeyValues::isPrintable)) {
-        return new Responses.Bytes(text, null);
-      }
+    if (KubernetesFields.isText(bytes)) {
+      return new Responses.Bytes(bytes.toStringUtf8(), null);
     }
     return new Responses.Bytes(null, Base64.getEncoder().encodeToString(bytes.toByteArray()));
-  }
-
-  /** Rejects control characters and those that change the text direction. */
-  private static boolean isPrintable(int character) {
-    boolean bidiControl =
-        character >= 0x202A && character <= 0x202E || character >= 0x2066 && character <= 0x2069;
-    return character == '\t'
-        || character == '\n'
-        || !Character.isISOControl(character) && !bidiControl;
   }
 
   /** Truncates a value without splitting a UTF-8 character. */

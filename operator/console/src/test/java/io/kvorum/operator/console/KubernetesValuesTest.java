@@ -79,6 +79,18 @@ class KubernetesValuesTest {
   }
 
   @Test
+  void theSchemaIsFoundByGroupAndVersion() throws Exception {
+    V1.Pod empty = TextFormat.parse("spec {}", V1.Pod.class);
+    assertThat(
+            KubernetesYaml.of(stored("rbac.authorization.k8s.io/v1", "Role", empty)).orElseThrow())
+        .contains("rules:");
+    assertThat(
+            KubernetesYaml.of(stored("autoscaling/v2", "HorizontalPodAutoscaler", empty))
+                .orElseThrow())
+        .contains("spec:");
+  }
+
+  @Test
   void anUnknownKindShowsItsMetadataAndNumberedFields() throws Exception {
     V1.Pod object =
         TextFormat.parse("metadata { name: 'a' } spec { nodeName: 'node-1' }", V1.Pod.class)

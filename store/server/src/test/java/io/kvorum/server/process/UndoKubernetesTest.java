@@ -101,7 +101,9 @@ class UndoKubernetesTest {
     world.put("/l/a", "plain");
     world.put("/l/b", "plain");
     long before = putSixObjects();
-    assertThat(world.run("del /k/ --prefix --prev-kv").output()).startsWith("7\n/k/0\nplain\n").contains(ENCRYPTED);
+    assertThat(world.run("del /k/ --prefix --prev-kv").output())
+        .startsWith("7\n/k/0\nplain\n")
+        .contains(ENCRYPTED);
     assertThat(world.run("del /l/ --prefix").output()).isEqualTo("2\n");
     assertThat(putSixObjects()).isEqualTo(before + 7 + 1 + 6);
     assertThat(world.run("del /k/ --prefix --atomic").output()).isEqualTo("6\n");
@@ -129,6 +131,69 @@ class UndoKubernetesTest {
           .doesNotContain("hunter2");
     }
     assertThat(preview.err()).contains("Kubernetes will delete");
+  }
+
+  @Test
+  void aDiffShowsTheChangedFieldsAndLinesAlsoFromABackup() throws Exception {
+    world.put("/k/text", "a\nb\nc\nd");
+    world.put("/k/w", WIDGET);
+    long good = world.put("/k/c", object("ConfigMap", "c", "", entry(2, "mode", "slow")));
+    world.put("/k/text", "a\nc\n\033\nd");
+    world.put("/k/w", WIDGET.replace("}}", "},\"spec\":{\"sizes\":[1.50]}}"));
+    world.put("/k/c", object("ConfigMap", "c", "", entry(2, "mode", "fast")));
+    String history = "history /k/ --prefix --rev=" + (good + 1);
+    assertThat(diff(history)).isEmpty();
+    assertThat(diff("undo /k/c --diff --rev=" + good))
+        .containsExactly("- data.mode: 'fast'", "+ data.mode: 'slow'");
+    var changes =
+        List.of(
+            "- 'b'",
+            "+ '\\x1b'",
+            "+ spec.sizes[0]: '1.50'",
+            "- data.mode: 'slow'",
+            "+ data.mode: 'fast'");
+    assertThat(diff(history + " --diff")).isEqualTo(changes);
+    world.run("backup --destination=" + temp.resolve("backups")).output();
+    world.compact();
+    assertThat(diff(history + " --diff --from-backup=" + temp.resolve("backups")))
+        .isEqualTo(changes);
+  }
+
+  @Test
+  void theValuesOfSecretsAppearOnlyOnRequest() throws Exception {
+    String applied = entry(12, "kubectl.kubernetes.io/last-applied-configuration", "hunter2");
+    world.put("/k/secrets/s", object("Secret", "s", applied, entry(2, "pin", "hunter2")));
+    world.put(
+        "/k/manifest",
+        "{\"apiVersion\":\"v1\",\"stringData\":{\"a\":\"hunter2\"},\"kind\":\"Secret\"}");
+    long good = world.put("/registry/secrets/shop/other-format", "hunter2");
+    world.delete("/");
+    for (String command :
+        List.of(
+            "history / --prefix",
+            "undo / --prefix --rev=" + good,
+            "undo --kubernetes secret/s --etcd-prefix=/k")) {
+      for (String flags : List.of("", " -w json", " --diff", " --diff -w json")) {
+        assertThat(world.run(command + flags).output())
+            .doesNotContain("hunter2", "aHVudGVy", "\"value\"");
+      }
+      assertThat(diff(command + " --diff"))
+          .contains("+ data.pin: (hidden)", "+ metadata.name: 's'");
+      assertThat(world.run(command + " --diff --show-secrets").output())
+          .contains("+ data.pin: \"aHVudGVyMg==\"", "configuration: \"hunter2\"")
+          .doesNotContain("--show-secrets");
+    }
+    assertThat(world.run("history / --prefix -w json --show-secrets").output())
+        .contains("\"value\":\"aHVudGVyMg==\"");
+  }
+
+  private static String entry(int number, String key, String value) {
+    return field(number, field(1, key) + field(2, value));
+  }
+
+  private List<String> diff(String command) throws Exception {
+    var lines = world.run(command).output().lines().filter(line -> line.matches(" {4}[-+(].*"));
+    return lines.map(line -> line.strip().replace('"', '\'')).toList();
   }
 
   private void put(String key, String metadata, String rest) {

@@ -44,6 +44,7 @@ public final class HistoryReplay implements AutoCloseable {
   private final Path directory;
   private final KeyRange range;
   private final long last;
+  private final boolean previous;
   private final Sink sink;
   private long next;
   private long oldest;
@@ -51,7 +52,9 @@ public final class HistoryReplay implements AutoCloseable {
   private LogReplay log;
 
   /** Reports the changes of a range from the first revision to the last, and stops there. */
-  public HistoryReplay(Path directory, KeyRange range, long first, long last, Sink sink) {
+  public HistoryReplay(
+      Path directory, KeyRange range, long first, long last, boolean previous, Sink sink) {
+    this.previous = previous;
     this.directory = directory;
     this.range = range;
     this.next = first;
@@ -148,6 +151,11 @@ public final class HistoryReplay implements AutoCloseable {
         for (Record record : page) {
           if (record.main() <= last && range.contains(ByteString.copyFrom(record.key()))) {
             var event = Event.newBuilder().setKv(KeyValue.parseFrom(record.toByteArray()));
+            boolean known = previous && record.main() > view.compactRevision();
+            Record before = known ? view.getAt(record.key(), record.main() - 1) : null;
+            if (before != null) {
+              event.setPrevKv(KeyValue.parseFrom(before.toByteArray()));
+            }
             events.add(event.setType(record.tombstone() ? DELETE : PUT).build());
           }
           sub = (int) record.sub() + 1;

@@ -46,6 +46,7 @@ public final class HistoryCommand extends ClientCommand {
   @Option(names = "--since", paramLabel = "TIME", description = "begin at " + PointInTime.FORMS)
   private String since;
 
+  @Mixin private Differences differences;
   @Mixin private SavedStore saved;
 
   private final Clock clock = PointInTime.systemClock();
@@ -77,13 +78,15 @@ public final class HistoryCommand extends ClientCommand {
             printer.flush();
           };
       first = Math.max(1, first);
+      store.previous = differences.wanted;
       if (store.isGiven()) {
         store.connect(shell, session, session.pin(session.header(range)), range);
         first = Math.max(first, store.startBefore(Instant.ofEpochSecond(sinceSecond)));
       }
       timeSources.addAll(store.own ? session.endpoints() : List.of());
       first = store.isGiven() ? store.changes(first, Long.MAX_VALUE, sink) : first;
-      compacted = store.own ? new LiveHistory(session, range).read(first, now, sink) : 0;
+      compacted =
+          store.own ? new LiveHistory(session, range, store.previous).read(first, now, sink) : 0;
       compacted = Math.max(compacted, store.lastGapEnd);
     }
     if (printer.isJson()) {
@@ -135,8 +138,19 @@ public final class HistoryCommand extends ClientCommand {
     found = true;
     String time = PointInTime.format(Instant.ofEpochMilli(millis), clock.getZone());
     var summary = KubernetesObject.summary(event.getKv().getValue());
+    boolean hidden = event.getType() == Event.EventType.PUT && differences.hides(event.getKv());
+    List<String> diff =
+        differences.wanted && !event.hasPrevKv() && event.getKv().getVersion() != 1
+            ? List.of("(the previous value is compacted)")
+            : differences.between(event.getPrevKv(), event.getKv());
+    JsonObject object = printer.isJson() ? Printer.json(event) : new JsonObject();
+    String below = Report.attach(diff, object);
     if (printer.isJson()) {
-      JsonObject object = Printer.json(event);
+      object.remove("prev_kv");
+      if (hidden) {
+        object.getAsJsonObject("kv").remove("value");
+        object.addProperty("hidden", true);
+      }
       object.addProperty("type", event.getType().name());
       object.addProperty("time", millis == 0 ? null : time);
       summary.ifPresent(text -> object.addProperty("object", text));
@@ -146,15 +160,14 @@ public final class HistoryCommand extends ClientCommand {
     ByteString value = event.getKv().getValue();
     ByteString shown = value.substring(0, Math.min(value.size(), VALUE_BYTES_SHOWN));
     String rest = shown.size() < value.size() ? "... (" + value.size() + " bytes)" : "";
+    String cell = summary.orElse(hidden ? "(hidden)" : printer.quoted(shown) + rest);
     table.add(
         List.of(
             Long.toString(event.getKv().getModRevision()),
             millis == 0 ? "unknown" : time,
             event.getType().name(),
             printer.prefix(event.getKv().getKey()),
-            event.getType() == Event.EventType.PUT
-                ? summary.orElse(printer.quoted(shown) + rest)
-                : ""));
+            (event.getType() == Event.EventType.PUT ? cell : "") + below));
     table.printIfLarge(printer);
   }
 }

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.stream.Gatherers;
 
 /** Replays the history that a cluster has not compacted, with a watch. */
-record LiveHistory(Session session, KeyRange range) {
+record LiveHistory(Session session, KeyRange range, boolean previous) {
   private static final Duration POLL = Duration.ofMillis(50);
 
   /** Returns the oldest revision that can be read, or 0 if none is compacted. */
@@ -36,6 +36,7 @@ record LiveHistory(Session session, KeyRange range) {
 
   private BlockingWatch watch(Channel channel, long first) {
     var request = WatchCreateRequest.newBuilder().setKey(range.key()).setRangeEnd(range.end());
+    request.setPrevKv(previous);
     var watch = new BlockingWatch(WatchGrpc.newBlockingV2Stub(channel), "the member has stopped");
     watch.start(request.setStartRevision(first).setFragment(true).build(), session.commandTimeout);
     return watch;

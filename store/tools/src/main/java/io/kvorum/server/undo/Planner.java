@@ -13,6 +13,7 @@ import io.kvorum.server.undo.Report.Action;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -50,17 +51,18 @@ record Planner(
   }
 
   /** Plans the creation of Kubernetes objects instead. */
-  void runObjects(ByteString registry, KeyStream source, KeyStream target, OutputStream plan, Report report)
+  void runObjects(
+      ByteString registry, KeyStream source, KeyStream target, OutputStream plan, Report report)
       throws IOException, InterruptedException {
     var objects = new ObjectPlanner(registry, SELECTION_MEBIBYTES_MAX);
     for (var step : objects.run(source, target, deleted::contains)) {
       var note = Optional.of(step.note()).filter(text -> !text.isEmpty());
+      List<String> diff = List.of();
       if (step.action() == ObjectPlanner.Action.CREATE) {
-        report.key(Action.CREATE, step.pair().getKey(), note);
+        diff = report.differences.between(KeyValue.getDefaultInstance(), step.pair());
         step.pair().toBuilder().setModRevision(0).build().writeDelimitedTo(plan);
-      } else {
-        report.key(Action.valueOf(step.action().name()), step.pair().getKey(), note);
       }
+      report.key(Action.valueOf(step.action().name()), step.pair().getKey(), note, diff);
     }
   }
 
@@ -85,7 +87,11 @@ record Planner(
     }
     Action put = now.getVersion() == 0 ? Action.CREATE : Action.CHANGE;
     var object = KubernetesObject.summary((old.getVersion() == 0 ? now : old).getValue());
-    report.key(old.getVersion() == 0 ? Action.DELETE : put, old.getKey(), object);
+    report.key(
+        old.getVersion() == 0 ? Action.DELETE : put,
+        old.getKey(),
+        object,
+        report.differences.between(now, old));
     report.hasObjects |= object.isPresent();
     report.hasDeleting |= new KubernetesObject(old.getValue()).isDeleting();
     if (object.isPresent() && old.getVersion() == 0) {

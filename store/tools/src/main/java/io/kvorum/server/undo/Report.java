@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.server.cli.Printer;
 import java.io.IOException;
 import java.util.Base64;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -28,26 +29,38 @@ final class Report {
   boolean hasDeleting;
 
   private final Printer printer;
+  final Differences differences;
   private final JsonObject summary = new JsonObject();
 
-  Report(Printer printer, long revision) {
+  Report(Printer printer, Differences differences, long revision) {
+    this.differences = differences;
     this.printer = printer;
     summary.addProperty("revision", revision);
     Stream.of(Action.values()).forEach(action -> summary.addProperty(word(action), 0));
   }
 
   void key(Action action, ByteString key) throws IOException {
-    key(action, key, Optional.empty());
+    key(action, key, Optional.empty(), List.of());
   }
 
-  void key(Action action, ByteString key, Optional<String> note) throws IOException {
+  void key(Action action, ByteString key, Optional<String> note, List<String> diff)
+      throws IOException {
     summary.addProperty(word(action), count(action) + 1);
     JsonObject json = new JsonObject();
     json.addProperty("action", word(action));
     json.addProperty("key", Base64.getEncoder().encodeToString(key.toByteArray()));
     note.ifPresent(text -> json.addProperty("note", text));
-    String more = note.map(text -> " (" + text + ")").orElse("");
+    String more = note.map(text -> " (" + text + ")").orElse("") + attach(diff, json);
     printer.line(printer.isJson() ? json : word(action) + " " + printer.prefix(key) + more);
+  }
+
+  /** Adds a diff to the JSON of a change, and returns it as the text that follows that change. */
+  static String attach(List<String> diff, JsonObject json) {
+    if (diff.isEmpty()) {
+      return "";
+    }
+    json.addProperty("diff", String.join("\n", diff));
+    return "\n    " + String.join("\n    ", diff);
   }
 
   long count(Action action) {

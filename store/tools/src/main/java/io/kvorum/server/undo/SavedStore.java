@@ -43,7 +43,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Predicate;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -71,6 +70,9 @@ final class SavedStore implements AutoCloseable {
 
   /** Whether the revisions are those of the live cluster. */
   boolean own = true;
+
+  /** Whether events carry the previous value. */
+  boolean previous;
 
   long lastGapEnd;
   ScratchDirectory temporary;
@@ -211,7 +213,7 @@ final class SavedStore implements AutoCloseable {
   }
 
   private long oldestLive() throws IOException, InterruptedException {
-    return own ? new LiveHistory(session, range).oldest() : Long.MAX_VALUE;
+    return own ? new LiveHistory(session, range, false).oldest() : Long.MAX_VALUE;
   }
 
   private boolean holds(long revision) {
@@ -263,10 +265,10 @@ final class SavedStore implements AutoCloseable {
         (events, _) ->
             events.stream()
                 .filter(it -> it.getType() == Event.EventType.DELETE)
-.filter(it -> wanted.means(ObjectName.of(range.key(), it.getKv())))
+                .filter(it -> wanted.means(ObjectName.of(range.key(), it.getKv())))
                 .forEach(deletion -> found.set(deletion.getKv().getModRevision()));
     if (own) {
-      new LiveHistory(session, range).read(1, session.revision(range), sink);
+      new LiveHistory(session, range, false).read(1, session.revision(range), sink);
     }
     var starts = new TreeSet<>(chains.stream().map(SavedStore::start).toList());
     for (long last = Long.MAX_VALUE; found.get() == 0 && isGiven() && last > 0; ) {
@@ -286,7 +288,8 @@ final class SavedStore implements AutoCloseable {
   private long replay(long first, long last, Sink sink) throws IOException {
     discard();
     FileTrees.delete(directory);
-    var replay = new HistoryReplay(Files.createDirectory(directory), range, first, last, sink);
+    var replay =
+        new HistoryReplay(Files.createDirectory(directory), range, first, last, previous, sink);
     closeStore = replay::close;
     if (backup == null) {
       name = "the WAL";

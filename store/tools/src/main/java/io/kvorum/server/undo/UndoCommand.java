@@ -46,8 +46,8 @@ public final class UndoCommand extends ClientCommand {
   private static final int INCOMPLETE = 3;
   private static final String STALE_BASE =
       "the writes since --base-rev are compacted or too many; omit it";
-  private static final Set<String> PINNED =
-      Set.of("--time", "--rev", "--id", "--base-rev", "--apply", "--plan", "--target", "--hash");
+  private static final String NOT_COPIED =
+      "--(time|rev|id|base-rev|apply|plan|target|hash|diff|show-secrets)";
   private static final Set<String> OF_TARGET =
       Set.of("--prefix", "--all-keys", "--leases", "--max-txn-ops", "--scratch");
 
@@ -96,6 +96,7 @@ public final class UndoCommand extends ClientCommand {
   @Option(names = "--from-snapshot", paramLabel = "FILE", description = "read this etcd snapshot")
   private Path snapshot;
 
+  @Mixin private Differences differences;
   @Mixin private SavedPlan kept;
   @Mixin private SavedStore saved;
   private ConnectionOptions other;
@@ -173,7 +174,7 @@ public final class UndoCommand extends ClientCommand {
       Instant instant = Instant.ofEpochMilli(source.timeMillis());
       String at =
           source.timeMillis() > 0 ? PointInTime.format(instant, clock.getZone()) : "unknown";
-      Report report = new Report(printer, source.revision());
+      Report report = new Report(printer, differences, source.revision());
       report.say("Target: " + reached, "target", identity.toString());
       String chosen = "Source: revision " + source.revision() + " of " + source.name();
       report.say(chosen + ", time " + at, "time", source.timeMillis() > 0 ? at : null);
@@ -223,7 +224,8 @@ public final class UndoCommand extends ClientCommand {
     var selection = ObjectSelection.find(target.key(), wanted, state.keys(), state.revision());
     KeyRange root = new KeyRange(selection.root().getKey(), ByteString.EMPTY);
     boolean chosen = snapshot != null || millis > 0 || revision > 0;
-    long at = selection.beforeDeletion(state.revision(), chosen, it -> saved.at(root, it).keys().next());
+    long at =
+        selection.beforeDeletion(state.revision(), chosen, it -> saved.at(root, it).keys().next());
     Source all = saved.at(target, at);
     return new Source(all.name(), at, all.timeMillis(), selection.narrow(all.keys()));
   }
@@ -306,7 +308,7 @@ public final class UndoCommand extends ClientCommand {
         pins += " --plan=" + ShellWords.quote(plan);
       }
       String backup = saved.id == null ? "" : " --id=" + saved.id;
-      String again = commands().of(key, name -> !PINNED.contains(name), backup + pins);
+      String again = commands().of(key, name -> !name.matches(NOT_COPIED), backup + pins);
       String lead = apply ? "After an interruption" : "Nothing was written. To apply this";
       report.say(lead + ", run:\n  " + again, "apply", again);
     }
