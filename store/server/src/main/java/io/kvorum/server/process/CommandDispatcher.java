@@ -49,6 +49,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -132,6 +133,7 @@ final class CommandDispatcher {
       case "version" -> print(VersionText.text());
       case "completion" -> completion(rest);
       case "agent" -> agent(rest);
+      case "idle" -> idle();
       // The launcher runs these two where the operator's libraries are installed.
       case "up", "console" ->
           fail(
@@ -159,6 +161,11 @@ final class CommandDispatcher {
             .orElseGet(() -> fail(CommandList.unknown(name, subcommand)));
       }
     };
+  }
+
+  /** Keeps a container running for kubectl kvorum undo, because the images have no sleep. */
+  private static int idle() {
+    return new CompletableFuture<Integer>().completeOnTimeout(0, 1, TimeUnit.DAYS).join();
   }
 
   private int helpOf(List<String> command) {

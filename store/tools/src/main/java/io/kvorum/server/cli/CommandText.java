@@ -21,8 +21,15 @@ public record CommandText(CommandSpec spec, Map<String, String> environment) {
     String launcher = environment.getOrDefault("KVORUM_UNDO_COMMAND", "");
     StringBuilder text = new StringBuilder(launcher.isEmpty() ? spec.name() : launcher);
     text.append(key.startsWith("-") ? "" : " " + quote(key));
+    // In a Job, kubectl kvorum adds options that mean nothing on the user's machine.
+    var added = List.of(environment.getOrDefault("KVORUM_UNDO_ADDED", "").split(" ", -1));
+    if (added.contains("--from-backup") && kept.test("--from-backup")) {
+      text.append(" --from-backup=" + quote(environment.getOrDefault("KVORUM_UNDO_BACKUP", "")));
+    }
+    Predicate<String> typed =
+        name -> Stream.of(spec.findOption(name).names()).noneMatch(added::contains);
     return text
-        + options(kept.or(CONNECTION::contains))
+        + options(kept.or(CONNECTION::contains).and(typed))
         + more
         + (key.startsWith("-") ? " -- " + quote(key) : "");
   }

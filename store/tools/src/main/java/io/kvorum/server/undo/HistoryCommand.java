@@ -68,6 +68,9 @@ public final class HistoryCommand extends ClientCommand {
     long compacted = 0;
     try (Session session = open();
         SavedStore store = saved) {
+      if (TooOldException.callerHasBackups(shell) && startIsCompacted(session, range)) {
+        return TooOldException.EXIT_CODE;
+      }
       long now = session.revision(range);
       Sink sink =
           (page, known) -> {
@@ -96,7 +99,8 @@ public final class HistoryCommand extends ClientCommand {
     }
     printer.flush();
     if (compacted > 0 && !saved.isGiven()) {
-      warn("for older changes, add --from-backup LOCATION or --from-wal");
+      String more = TooOldException.callerHasBackups(shell) ? "" : " LOCATION or --from-wal";
+      warn("for older changes, add --from-backup" + more);
     }
     if (compacted > saved.lastGapEnd) {
       warn("a compaction has removed the changes before revision " + compacted);
@@ -106,6 +110,13 @@ public final class HistoryCommand extends ClientCommand {
           "no change of exactly this key was found; for the keys that begin with it, add --prefix");
     }
     return 0;
+  }
+
+  private boolean startIsCompacted(Session session, KeyRange range)
+      throws IOException, InterruptedException {
+    long oldest = first > 0 || since != null ? new LiveHistory(session, range, false).oldest() : 0;
+    long millis = oldest > first ? Source.timeOf(session, oldest) : 0;
+    return oldest > first && (millis == 0 || millis / 1_000 >= sinceSecond);
   }
 
   /** Asks the endpoints in turn while a time is unknown. One that fails is not asked again. */

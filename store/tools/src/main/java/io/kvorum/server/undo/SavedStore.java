@@ -240,7 +240,7 @@ final class SavedStore implements AutoCloseable {
         text += " --rev=" + near + (millis > 0 ? " (" + Instant.ofEpochMilli(millis) + ")" : "");
       }
     }
-    return new IOException(text + (view == null ? "; or use --from-backup or --from-wal" : ""));
+    return new TooOldException(text + (view == null ? "; or use --from-backup or --from-wal" : ""));
   }
 
   /** Reports the changes that the live history lacks, and returns the revision after them. */
@@ -277,7 +277,7 @@ final class SavedStore implements AutoCloseable {
       last = first - 1;
     }
     if (found.get() == 0) {
-      throw new IOException(
+      throw new TooOldException(
           "no finished deletion of that object was found; check its name, or look further back with"
               + " --from-backup, --time or --rev");
     }

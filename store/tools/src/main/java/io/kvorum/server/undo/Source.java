@@ -52,7 +52,7 @@ record Source(String name, long revision, long timeMillis, KeyStream keys) {
         members.addAll(others(session, asked, member.secure()));
       }
     }
-    throw new IOException(
+    throw new TooOldException(
         "the revision at --time is unknown because "
             + why
             + "; give --rev with a revision that kvorum history shows");

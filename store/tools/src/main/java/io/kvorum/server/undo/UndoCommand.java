@@ -191,6 +191,11 @@ public final class UndoCommand extends ClientCommand {
       warnOf(report.count(Action.UNSAFE), "they cannot come back safely");
       long left = report.count(Action.CONFLICT) + report.count(Action.OVERSIZED);
       return left + report.count(Action.UNSAFE) > 0 ? INCOMPLETE : 0;
+    } catch (TooOldException failed) {
+      if (TooOldException.callerHasBackups(shell)) {
+        return TooOldException.EXIT_CODE;
+      }
+      throw failed;
     } catch (StatusRuntimeException failed) {
       if (EtcdError.COMPACTED.is(failed.getStatus())) {
         throw new IOException("the revision is compacted; use --from-backup", failed);
