@@ -81,6 +81,8 @@ public final class ObjectPlanner {
         }
       }
     }
+    var selected = Set.copyOf(missing.keySet());
+    missing.values().removeIf(item -> isNamedByController(item, selected));
     for (KeyValue pair; (pair = live.next()) != null; ) {
       ObjectName name = ObjectName.of(registry, pair);
       if (name.isContainer()
@@ -153,18 +155,36 @@ public final class ObjectPlanner {
             && (controllers.contains("1") || controllers.contains("true")));
   }
 
+  /** An encrypted object hides its owner, but has that owner's name with a generated suffix. */
+  private static boolean isNamedByController(Item item, Set<ObjectName> selected) {
+    ObjectName name = item.name;
+    String suffix = "-([b-z24-9&&[^eiouy]]{5,10}" + (name.is("pods") ? "|\\d+)$" : ")$");
+    String owner = name.name().replaceFirst(suffix, "");
+    String types =
+        name.is("endpointslices")
+            ? "services"
+            : "deployments replicasets statefulsets daemonsets jobs";
+    return name.is(REMADE_BY_OWNER)
+        && !owner.equals(name.name())
+        && !new KubernetesObject(item.pair.getValue()).isReadable()
+        && Stream.of(types.split(" "))
+            .anyMatch(type -> selected.contains(new ObjectName("", type, name.namespace(), owner)));
+  }
+
   private static int rank(ObjectName name, KubernetesObject object) {
     if (name.is("serviceaccounts") && name.name().equals("default")) {
       // A new namespace gets one at once, which would lack the image pull secrets.
       return 0;
     } else if (name.isContainer()) {
       return 1;
+    } else if (name.is("persistentvolumeclaims")) {
+      // A StatefulSet would replace a missing claim with an empty one.
+      return 2;
     } else if (name.is(USED_BY_PODS)) {
-      // Anything may own an object that cannot be read.
-      return object.isReadable() ? 2 : 4;
+      // A custom resource may own what cannot be read. A token needs its ServiceAccount first.
+      return (object.isReadable() ? 2 : 5) + (name.is("secrets") ? 1 : 0);
     }
-    // A StatefulSet would replace a missing claim with an empty one.
-    return name.is("persistentvolumeclaims") ? 2 : 3;
+    return !name.group().isEmpty() ? 4 : name.is("pods") ? 8 : 7;
   }
 
   private void register(ObjectName name, KubernetesObject object) {

@@ -90,7 +90,7 @@ class UndoKubernetesTest {
       world.run(mirror).output();
       assertThat(copy.run("history /k/ --prefix").output().lines().skip(1))
           .map(line -> line.substring(0, 8))
-          .hasSize(23)
+          .hasSize(22)
           .doesNotHaveDuplicates();
     }
   }
@@ -273,10 +273,10 @@ class UndoKubernetesTest {
             "namespaces/shop",
             "persistentvolumeclaims/shop/data",
             "services/specs/shop/front",
-            "deployments/shop/web",
             "example.com/widgets/shop/w",
             "configmaps/shop/owned",
-            "secrets/shop/s");
+            "secrets/shop/s",
+            "deployments/shop/web");
     assertThat(world.values("/registry/namespaces/", 0).values())
         .containsExactly(object("Kind", "shop", "", ""));
   }
@@ -300,6 +300,43 @@ class UndoKubernetesTest {
             "owned (its owner is gone");
     assertThat(created(before))
         .containsExactly("serviceaccounts/shop/default", "namespaces/shop", "deployments/shop/web");
+  }
+
+  @Test
+  void encryptedObjectsAreOrderedByTypeAndSurviveAnInterruption() throws Exception {
+    List<String> order =
+        List.of(
+            "namespaces/shop",
+            "example.com/widgets/shop/w",
+            "serviceaccounts/shop/ci",
+            "services/specs/shop/web",
+            "secrets/shop/token",
+            "deployments/shop/web",
+            "endpointslices/shop/web-1",
+            "statefulsets/shop/db",
+            "pods/shop/web-debug");
+    List<String> remade =
+        List.of(
+            "replicasets/shop/web-5d9c7b",
+            "pods/shop/web-5d9c7b-x2x4z",
+            "pods/shop/db-0",
+            "controllerrevisions/shop/db-7f6d58",
+            "endpointslices/shop/web-k8w2p");
+    order.forEach(key -> world.put("/registry/" + key, ENCRYPTED));
+    remade.forEach(key -> world.put("/registry/" + key, ENCRYPTED));
+    long good = world.delete("/registry/").getHeader().getRevision() - 1;
+    long before = world.put("/registry/" + CRD, ENCRYPTED);
+    world.interveneOnce(
+        txn -> {
+          world.kv.txn(txn);
+          world.put("/registry/namespaces/shop", ENCRYPTED + "updated");
+          throw Status.ABORTED.asRuntimeException();
+        });
+    String preview =
+        world.run("undo --kubernetes ns/shop --scratch=" + temp + " --rev=" + good).output();
+    world.runPrinted(preview).error(1);
+    assertThat(world.runPrinted(preview).output()).contains("exists /registry/namespaces/shop");
+    assertThat(created(before)).isEqualTo(order);
   }
 
   @Test

@@ -43,6 +43,9 @@ final class PlanWriter {
   /** The revisions of the transactions that are known to have succeeded. */
   final LongSummaryStatistics revisions = new LongSummaryStatistics();
 
+  /** Whether an interrupted run may have created some objects of the plan. */
+  boolean resumesObjects;
+
   boolean lostResponse;
   long changes;
 
@@ -117,7 +120,9 @@ final class PlanWriter {
         boolean created =
             !uid.isEmpty() && uid.equals(new KubernetesObject(change.getValue()).uid());
         if (!created && !Planner.isMade(change, now)) {
-          report.key(Report.Action.CONFLICT, key.key());
+          // Encryption hides the UID.
+          boolean unread = resumesObjects && uid.isEmpty() && now.getVersion() > 0;
+          report.key(unread ? Report.Action.EXISTS : Report.Action.CONFLICT, key.key());
         }
       }
     }

@@ -331,6 +331,7 @@ public final class UndoCommand extends ClientCommand {
       boolean atomic)
       throws IOException, InterruptedException {
     PlanWriter writer = new PlanWriter(session, deleted, report, atomic);
+    writer.resumesObjects = continued && kubernetes;
     try {
       writer.run(
           plan, opsMax, new Progress(shell.err(), "writing", Files.size(plan), System::nanoTime));
