@@ -280,6 +280,63 @@ test('kvorum up with mTLS and authentication', { timeout: 400_000 }, async (t) =
   });
 });
 
+test('a deleted namespace, CRD and object come back', { timeout: 280_000 }, async (t) => {
+  const { call, address } = await alone(t, [], []);
+  const { page, go, dialog, press, closed, put, get } = await enter(t, address, call);
+  const write = (key, more = {}) => put(`/registry/${key}`, JSON.stringify({ apiVersion: 'v1', kind: 'Kind', metadata: { name: key.split('/').at(-1), uid: key, ...more } }));
+  const remove = (key) => call('kv/deleterange', { key: base64(`/registry/${key}`) });
+  const read = (key) => get(`/registry/${key}`);
+  const deleteAndChoose = async (root, content) => {
+    await write(root, { deletionTimestamp: '2026-12-31T11:07:02Z' });
+    await Promise.all(content.map(remove));
+    await write(root, { deletionTimestamp: '2026-12-31T11:07:02Z' });
+    await remove(root);
+    await go(`/keys?prefix=/registry/${root}&deleted=1`);
+    await page.getByRole('table', { name: 'Deleted keys' }).getByRole('link', { name: root }).first().click();
+    await page.getByRole('heading', { name: root, level: 2 }).waitFor();
+    await page.getByRole('button', { name: 'Bring back…' }).waitFor();
+    assert.equal(await page.getByRole('button', { name: 'Restore this value…' }).count(), 0);
+  };
+  const previews = (key, action) => dialog.getByRole('row', { name: new RegExp(`^/registry/${key} ${action}`) }).waitFor();
+  const [crd, widget, owned] = ['apiextensions.k8s.io/customresourcedefinitions/widgets.example.com', 'example.com/widgets/shop/w', 'configmaps/shop/owned'];
+  const others = Array.from({ length: 30 }, (_, number) => `configmaps/other/c${number}`);
+  await Promise.all([crd, 'namespaces/shop', widget, 'events/shop/e', 'roles/shop/raced', ...others].map((key) => write(key)));
+  await write(owned, { ownerReferences: [{ kind: 'Widget', name: 'w', uid: widget }] });
+  await write('configmaps/shop/orphan', { ownerReferences: [{ kind: 'Widget', name: 'gone', uid: 'gone' }] });
+  const order = ['namespaces/shop', widget, owned];
+  const before = await Promise.all(order.map(read));
+  const leftOut = ['events/shop/e', 'configmaps/shop/orphan', others[0]];
+
+  await deleteAndChoose('namespaces/shop', [widget, owned, 'roles/shop/raced', ...leftOut]);
+  await press('Bring back…');
+  await previews('configmaps/shop/orphan', 'unsafe its owner is gone');
+  const { header } = await write('roles/shop/raced');
+  await press('Bring back');
+  await says(dialog, 'the objects differ from the preview');
+  await previews('roles/shop/raced', 'exists');
+  await press('Bring back');
+  await closed();
+  const back = await Promise.all(order.map(read));
+  assert.deepEqual(back.map(({ value }) => value), before.map(({ value }) => value));
+  assert.deepEqual(back.map((pair) => pair.mod_revision - header.revision), [1, 2, 3]);
+  assert.deepEqual(await Promise.all(leftOut.map(read)), [undefined, undefined, undefined]);
+
+  for (const [root, ...content] of [[crd, widget], [owned]]) {
+    await deleteAndChoose(root, content);
+    await press('Bring back…');
+    await previews(root, 'create');
+    assert.equal(await dialog.getByRole('rowheader').count(), 1 + content.length);
+    await press('Bring back');
+    await closed();
+    assert.ok((await Promise.all([root, ...content].map(read))).every(Boolean));
+  }
+
+  await deleteAndChoose(widget, []);
+  await call('kv/compaction', { revision: (await write(others[1])).header.revision });
+  await press('Bring back…');
+  await says(dialog, 'which can also read backups');
+});
+
 test('kvorum console on a member that is full', { timeout: 280_000 }, async (t) => {
   const { call, address } = await alone(t, ['--quota-backend-bytes=4194304', '--warning-unary-request-duration=1ns'], ['KVORUM_FAIL_POINT=raft.log.before-sync:60ms']);
   const { page, go, press, closed, open, put, get } = await enter(t, address, call);

@@ -11,7 +11,9 @@ export const LOGIN_REQUIRED = 428;
 
 const TOKEN = 'kvorum.token';
 const LOGIN = 'kvorum.login.';
-const PATIENCE = 20_000;
+
+/** An undo reads all objects of an API server. */
+const patienceFor = (path) => (path.endsWith('/undo') ? 60_000 : 20_000);
 
 /** The client of the console's HTTP API. It keeps the user's tokens until the tab is closed. */
 export class Api {
@@ -49,7 +51,7 @@ export class Api {
   }
 
   async get(path, query = {}, signal = undefined) {
-    const patience = AbortSignal.timeout(PATIENCE);
+    const patience = AbortSignal.timeout(patienceFor(path));
     const response = await this.open(path, query, signal ? AbortSignal.any([signal, patience]) : patience);
     return response.json();
   }
@@ -59,7 +61,7 @@ export class Api {
       method: 'POST',
       headers: { 'Content-Type': 'application/json' },
       body: JSON.stringify(body),
-      signal: AbortSignal.timeout(PATIENCE),
+      signal: AbortSignal.timeout(patienceFor(path)),
     });
     return response.json();
   }

@@ -2,7 +2,8 @@ import { html, nothing } from './lit-html/lit-html.js';
 import { live } from './lit-html/directives/live.js';
 import { FORMATS, base64url, bytesOf, content, line, typed } from './bytes.js';
 import { Dialog } from './dialog.js';
-import { foreign, sign } from './parts.js';
+import { foreign, sign, table } from './parts.js';
+import { Query } from './query.js';
 import { count } from './words.js';
 
 /** The dialogs that create, edit and delete a key. */
@@ -113,8 +114,38 @@ export function remove(app, path, key, shown, done) {
   });
 }
 
-function kubernetes({ kind, secret }) {
-  return kind || secret
+/** Previews and makes the return of a Kubernetes object that was deleted at `revision`. */
+export function bringBack(app, path, key, revision, done) {
+  const plan = new Query(app, `${path}/undo`, { key, revision });
+  const columns = [
+    { title: 'Key', cell: (item) => foreign(line(item.key)) },
+    { title: 'Action', cell: ({ action }) => (action === 'unsafe' ? html`<span class="warn">${sign('warn')}unsafe</span>` : action) },
+    { title: 'Note', cell: ({ note }) => foreign(note) },
+  ];
+  const preview = (found) => html`<p class="muted">This is the state at revision ${count(found.revision)}, before the deletion began. Only objects marked <em>create</em> are written,
+    without admission checks. A StatefulSet gets an empty volume in place of an <em>unsafe</em> PVC.</p>${table('Objects', columns, found.items)}`;
+  Dialog.change(app, {
+    title: `Bring back ${line(content(key))}`,
+    button: 'Bring back',
+    wide: true,
+    body: () => html`${plan.view(preview)}${plan.error?.status === 410 ? html`<p>Run <code>kvorum undo --kubernetes</code>, which can also read backups.</p>` : nothing}`,
+    send: async () => {
+      try {
+        const conflicts = await app.api.post(`${path}/undo`, { key, revision, hash: plan.data?.hash });
+        if (conflicts.length) {
+          throw new Error(`The objects are back, except those that another client created first: ${conflicts.map((one) => line(one)).join(', ')}`);
+        }
+      } catch (error) {
+        await plan.refresh();
+        throw error;
+      }
+    },
+    done,
+  });
+}
+
+function kubernetes({ object, secret }) {
+  return object || secret
     ? html`<p class="former">kube-apiserver owns this key. A change here bypasses its validation and finalizers, so use kubectl if you can.</p>`
     : nothing;
 }

@@ -1,7 +1,7 @@
 import { html, nothing } from './lit-html/lit-html.js';
 import { foreign, glance, notice } from './parts.js';
 import { bytesOf, content, dump, indented, line, textOf } from './bytes.js';
-import { edit, remove } from './editor.js';
+import { bringBack, edit, remove } from './editor.js';
 import { Query } from './query.js';
 import { bytes, count } from './words.js';
 import { address } from './route.js';
@@ -174,8 +174,10 @@ export class Entry {
       this.#pair.refresh();
       this.#edited();
     };
-    const whole = pair.value !== null && !pair.truncated;
+    const whole = pair.value !== null && !pair.truncated && !(old && pair.deleting); // Kubernetes would delete such a version again.
+    const deletion = pair.object && this.#changes.findLast((change) => change.type === 'delete' && BigInt(change.revision) > BigInt(pair.modRevision));
     return html`<div class="tasks" role="group" aria-label="Actions">
+      ${deletion ? html`<button type="button" @click=${() => bringBack(this.#app, this.#path, key, deletion.revision, done)}>Bring back…</button>` : nothing}
       ${whole ? html`<button type="button" @click=${() => edit(this.#app, this.#path, key, pair, latest, done)}>${old ? 'Restore this value…' : 'Edit…'}</button>` : nothing}
       ${old ? nothing : html`<button type="button" @click=${() => remove(this.#app, this.#path, key, pair, done)}>Delete…</button>`}
     </div>`;

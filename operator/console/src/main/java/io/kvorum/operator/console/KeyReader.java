@@ -3,12 +3,17 @@ package io.kvorum.operator.console;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Calls;
+import io.kvorum.client.KeyStream;
+import io.kvorum.client.PageSize;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.mvccpb.KeyValue;
+import java.io.IOException;
 import java.net.HttpURLConnection;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 
@@ -76,6 +81,32 @@ final class KeyReader {
                 new ConsoleException(
                     HttpURLConnection.HTTP_NOT_FOUND,
                     "the key does not exist" + (revision == 0 ? "" : " at revision " + revision)));
+  }
+
+  /** Reads all pairs below a prefix at a revision, and fails after a time of System.nanoTime. */
+  KeyStream all(ByteString prefix, long revision, long deadline) {
+    PageSize size = PageSize.growingTo(PAGE);
+    var next = pageRequest(prefix, ByteString.EMPTY, 1).setRevision(revision);
+    Deque<KeyValue> page = new ArrayDeque<>();
+    return () -> {
+      while (page.isEmpty() && !next.getKey().isEmpty()) {
+        if (System.nanoTime() - deadline > 0) {
+          throw new IOException("reading the keys takes too long for the console; run kvorum undo");
+        }
+        try {
+          RangeResponse found = range(next.setLimit(size.keys()), StoreSession.RESPONSE_BYTES);
+          size.received(found);
+          page.addAll(found.getKvsList());
+          next.setKey(
+              found.getMore() ? page.getLast().getKey().concat(KeyValues.ALL) : ByteString.EMPTY);
+        } catch (StatusRuntimeException e) {
+          if (!size.shrink(e.getStatus())) {
+            throw e;
+          }
+        }
+      }
+      return page.poll();
+    };
   }
 
   /** Returns the puts and deletions of a key. */

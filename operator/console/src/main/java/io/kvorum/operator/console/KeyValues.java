@@ -2,6 +2,7 @@ package io.kvorum.operator.console;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.client.KubernetesFields;
+import io.kvorum.client.KubernetesObject;
 import io.kvorum.client.KubernetesValues;
 import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.protocol.mvccpb.KeyValue;
@@ -80,6 +81,8 @@ final class KeyValues {
         shown ? bytes(truncate(pair.getValue(), VALUE_BYTES_MAX)) : null,
         pair.getValue().size() > VALUE_BYTES_MAX,
         secret,
+        KubernetesValues.isObject(pair.getValue()),
+        new KubernetesObject(pair.getValue()).isDeleting(),
         KubernetesValues.describe(pair.getValue()).orElse(null),
         shown ? KubernetesYaml.of(pair.getValue()).orElse(null) : null);
   }

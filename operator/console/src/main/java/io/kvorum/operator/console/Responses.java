@@ -138,6 +138,8 @@ final class Responses {
       Bytes value,
       boolean truncated,
       boolean secret,
+      boolean object,
+      boolean deleting,
       String kind,
       String yaml) {}
 

@@ -20,9 +20,12 @@ import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.protocol.etcdserverpb.TxnResponse;
+import io.kvorum.protocol.mvccpb.KeyValue;
 import java.net.HttpURLConnection;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.Base64;
+import java.util.List;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -79,6 +82,34 @@ final class StoreChanges {
         revision,
         RequestOp.newBuilder().setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key)),
         "deleted");
+  }
+
+  /**
+   * Brings back a Kubernetes object, and returns the keys that another client has created first.
+   *
+   * @param body has {@code key}, the {@code revision} of its deletion and the preview's {@code
+   *     hash}
+   */
+  List<Responses.Bytes> undo(JsonNode body) {
+    ObjectUndo plan = ObjectUndo.plan(store, key(body), revision(body));
+    if (!plan.hash().equals(body.path("hash").asText())) {
+      throw new ConsoleException(
+          HttpURLConnection.HTTP_CONFLICT,
+          "nothing was changed, because the objects differ from the preview; check the new one");
+    }
+    List<Responses.Bytes> conflicts = new ArrayList<>();
+    for (KeyValue pair : plan.creations()) {
+      var put = PutRequest.newBuilder().setKey(pair.getKey()).setValue(pair.getValue());
+      try {
+        ifUnchanged(pair.getKey(), 0, RequestOp.newBuilder().setRequestPut(put), "brought back");
+      } catch (ConsoleException e) {
+        if (e.status() != HttpURLConnection.HTTP_CONFLICT) {
+          throw e;
+        }
+        conflicts.add(KeyValues.bytes(pair.getKey()));
+      }
+    }
+    return conflicts;
   }
 
   /**

@@ -7,7 +7,9 @@ import io.kvorum.protocol.mvccpb.KeyValue;
 import java.net.HttpURLConnection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.Semaphore;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 
 /** The part of the API that reads and changes a cluster's data. Every call passes the gate. */
 final class StoreRoutes {
@@ -17,6 +19,9 @@ final class StoreRoutes {
   private static final int CHILDREN_DEFAULT = 20;
 
   private final StoreGate gate;
+
+  /** A plan holds a whole namespace in memory. */
+  private final Semaphore plans = new Semaphore(1);
 
   StoreRoutes(StoreGate gate) {
     this.gate = gate;
@@ -32,6 +37,7 @@ final class StoreRoutes {
     routes.put("key", read(StoreRoutes::pair));
     routes.put("history", read(StoreRoutes::history));
     routes.put("diff", read(StoreRoutes::diff));
+    routes.put("undo", read(this::preview));
     routes.put("usage", read(StoreRoutes::usage));
     routes.put("quotas", read((store, request) -> UsageReader.quotas(store)));
     routes.put("load", read((store, request) -> new LoadReader(store).top(request.text("order"))));
@@ -47,6 +53,7 @@ final class StoreRoutes {
         "login", (caller, request) -> Json.text(gate.logIn(caller, request)),
         "put", this::put,
         "delete", this::delete,
+        "undo", this::undo,
         "instance", this::override,
         "disarm", this::disarm);
   }
@@ -84,6 +91,34 @@ final class StoreRoutes {
             caller,
             request,
             store -> new StoreChanges(store, caller, request.cluster()).delete(request.json())));
+  }
+
+  private Object preview(StoreSession store, ApiRequest request) {
+    long deleted = request.number("revision", 0, Long.MAX_VALUE);
+    return alone(() -> ObjectUndo.plan(store, request.requiredBytes("key"), deleted).preview());
+  }
+
+  private String undo(Caller caller, ApiRequest request) {
+    return Json.text(
+        gate.edit(
+            caller,
+            request,
+            store ->
+                alone(
+                    () ->
+                        new StoreChanges(store, caller, request.cluster()).undo(request.json()))));
+  }
+
+  private Object alone(Supplier<Object> work) {
+    if (!plans.tryAcquire()) {
+      throw new ConsoleException(
+          HttpURLConnection.HTTP_UNAVAILABLE, "another undo is running; try again");
+    }
+    try {
+      return work.get();
+    } finally {
+      plans.release();
+    }
   }
 
   private String override(Caller caller, ApiRequest request) {

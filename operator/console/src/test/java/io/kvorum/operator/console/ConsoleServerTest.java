@@ -429,7 +429,7 @@ class ConsoleServerTest {
       server.close();
 
       serve(true, false);
-      for (String path : List.of("put", "delete", "disarm")) {
+      for (String path : List.of("put", "delete", "undo", "disarm")) {
         assertThat(status(path, "ben", PUT)).isEqualTo(403);
         assertThat(status(path, "eve", PUT)).isEqualTo(403);
       }

@@ -1,0 +1,74 @@
+package io.kvorum.operator.console;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.client.KeyStream;
+import io.kvorum.client.ObjectName;
+import io.kvorum.client.ObjectPlanner;
+import io.kvorum.client.ObjectSelection;
+import io.kvorum.protocol.mvccpb.KeyValue;
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.zip.CRC32C;
+
+/** Plans the return of a deleted Kubernetes object from the live history, as kvorum undo does. */
+record ObjectUndo(long revision, List<ObjectPlanner.Step> steps) {
+  private static final int SELECTION_MEBIBYTES_MAX = 16;
+
+  /** The server closes a connection that is idle for a minute. */
+  private static final Duration READING_MAX = Duration.ofSeconds(45);
+
+  record Line(String action, Responses.Bytes key, String note) {}
+
+  record Preview(String revision, String hash, List<Line> items) {}
+
+  /** Plans with the revision at which the key was deleted. */
+  static ObjectUndo plan(StoreSession store, ByteString key, long deleted) {
+    KeyReader reader = new KeyReader(store);
+    long deadline = System.nanoTime() + READING_MAX.toNanos();
+    ByteString registry =
+        key.substring(0, key.toString(StandardCharsets.ISO_8859_1).indexOf('/', 1) + 1);
+    if (deleted < 2 || ObjectName.of(registry, reader.pair(key, deleted - 1)).name().isEmpty()) {
+      throw ConsoleException.badRequest(
+          "this is no deleted key of an API server; run kvorum undo with --etcd-prefix");
+    }
+    var selection = new ObjectSelection(registry, reader.pair(key, deleted - 1));
+    try {
+      long at = selection.beforeDeletion(deleted - 1, false, it -> reader.pair(key, it));
+      KeyStream old = selection.narrow(reader.all(registry, at, deadline));
+      var planner = new ObjectPlanner(registry, SELECTION_MEBIBYTES_MAX);
+      return new ObjectUndo(at, planner.run(old, reader.all(registry, 0, deadline), _ -> false));
+    } catch (IOException | IllegalArgumentException refused) {
+      throw ConsoleException.badRequest(refused.getMessage());
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
+      throw new ConsoleException(HttpURLConnection.HTTP_UNAVAILABLE, "the console is stopping");
+    }
+  }
+
+  List<KeyValue> creations() {
+    return steps.stream()
+        .filter(step -> step.action() == ObjectPlanner.Action.CREATE)
+        .map(ObjectPlanner.Step::pair)
+        .toList();
+  }
+
+  String hash() {
+    CRC32C hash = new CRC32C();
+    creations().forEach(pair -> hash.update(pair.toByteArray()));
+    return Long.toHexString(hash.getValue());
+  }
+
+  Preview preview() {
+    return new Preview(
+        Long.toString(revision), hash(), steps.stream().map(ObjectUndo::line).toList());
+  }
+
+  private static Line line(ObjectPlanner.Step step) {
+    String action = step.action().name().toLowerCase(Locale.ROOT);
+    return new Line(action, KeyValues.bytes(step.pair().getKey()), step.note());
+  }
+}
