@@ -73,6 +73,9 @@ func newPlan(s settings) plan {
 			scenarios(s, "real-node", "essentials"),
 			{name: "chart", run: `HELM=${K8S_BIN:-$PWD/kubernetes/k8s/bin}/helm ../charts/check.sh`, needs: []string{"kubernetes-programs"}, cores: 0.2},
 		}},
+		{"k8s-undo", kubernetes, "undo brings back a deleted namespace with its application and volume, also with encryption at rest and after a kill", []step{
+			{name: "k8s-undo", run: goTest + `./kubernetes/undo -server "$SERVER" -logs "$WORK"`, needs: builtWithPlane, requires: nodePrograms, cores: 1, jvm: recorded},
+		}},
 		{"pod-dns", kubernetes, "a pod resolves names through its agent", []step{
 			{name: "pod-dns", run: `compatibility/apps/run.sh pod-dns "$SERVER"`, needs: builtWithGo, requires: []requirement{root, curl, gcc, haproxy, ip, musl, nginx, venv}, cores: 1, jvm: recorded},
 		}},
@@ -204,7 +207,7 @@ func newPlan(s settings) plan {
 		{"native-scenarios", withGraalVM, "the operator moves a cluster to the native image; it needs GraalVM", []step{scenarios(settings{long: true}, "operator-native", "native", graalvm)}},
 	}}
 	p.suites = append(p.suites, scenarioShards(s)...)
-	p.wholes = map[string]string{"clientv3": "clients", "planted": "histories", "scenarios": "k8s", "pod-dns": "k8s"}
+	p.wholes = map[string]string{"clientv3": "clients", "planted": "histories", "scenarios": "k8s", "pod-dns": "k8s", "k8s-undo": "k8s"}
 	return p.withLimits(s)
 }
 
