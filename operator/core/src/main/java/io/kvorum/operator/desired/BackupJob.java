@@ -60,7 +60,7 @@ public final class BackupJob {
 
   static final String CREDENTIALS_MOUNT = "/etc/kvorum/credentials";
   static final String PASSWORD_FILE = CREDENTIALS_MOUNT + "/" + Secrets.PASSWORD;
-  private static final String SCRATCH_MOUNT = "/scratch";
+  static final String SCRATCH_MOUNT = "/scratch";
   private static final String TMP_LIMIT = "64Mi";
 
   /** A backup holds up to 256 MiB of segments at a time, but versions before 0.4.0 have merged segments of up to 1 GiB. */
@@ -159,7 +159,7 @@ public final class BackupJob {
   }
 
   /** The operator's own certificate and root's password, as files: a backup is for root. */
-  private static void access(KvorumCluster cluster, List<String> arguments, List<Volume> volumes, List<VolumeMount> mounts) {
+  static void access(KvorumCluster cluster, List<String> arguments, List<Volume> volumes, List<VolumeMount> mounts) {
     TlsSpec.Plane client = cluster.getSpec().tls().client();
     if (client.on()) {
       String secret = Names.operatorCertificate(cluster.getMetadata().getName());

@@ -4,9 +4,11 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.LocalPortForward;
 import io.fabric8.kubernetes.client.readiness.Readiness;
 import io.kvorum.client.ConnectionFlag;
+import io.kvorum.client.PointInTime;
 import io.kvorum.client.ShellWords;
 import io.kvorum.operator.crd.KvorumClusterStatus.Member;
 import io.kvorum.operator.crd.KvorumMemberStatus.Role;
+import io.kvorum.operator.desired.BackupStorage;
 import io.kvorum.operator.desired.PodConfig;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -31,6 +33,9 @@ import picocli.CommandLine.Spec;
 final class ClientCommand implements Callable<Integer> {
   private static final List<String> NAMES =
       List.of("get", "put", "del", "watch", "history", "undo", "client", "etcdctl");
+
+  /** The exit code with which undo and history ask for the backups. */
+  private static final int NEEDS_BACKUPS = 75;
 
   @Spec private CommandSpec spec;
   @ParentCommand private Plugin plugin;
@@ -64,6 +69,9 @@ final class ClientCommand implements Callable<Integer> {
           .description(
               "Runs " + program + " against a cluster.",
               "It logs in as root, unless you pass --user or --cert.");
+      if (name.matches("undo|history")) {
+        line.getCommandSpec().usageMessage().footer("After a compaction, or with --from-backup [BACKUP], a Job reads the backups.");
+      }
       root.addSubcommand(name, line.setUnmatchedOptionsArePositionalParams(true));
     }
   }
@@ -132,7 +140,12 @@ final class ClientCommand implements Callable<Integer> {
       variables.put(
           ConnectionFlag.ENDPOINTS,
           forwards.stream().map(one -> host + one.getLocalPort()).collect(Collectors.joining(",")));
-      int code = run(command, variables, plugin.prefix(target.namespace()));
+      String launcher = ShellWords.join(plugin.prefix(target.namespace())) + " undo " + name;
+      var backups = new BackupReader(objects, target.cluster(), spec.commandLine().getErr());
+      int code =
+          command.get(1).matches("undo|history")
+              ? runWithBackups(command, variables, launcher, backups, pods)
+              : run(command, variables, launcher, false);
       for (int i = 0; code != 0 && i < pods.size(); i++) {
         if (!forwards.get(i).getServerThrowables().isEmpty()) {
           spec.commandLine()
@@ -172,7 +185,26 @@ final class ClientCommand implements Callable<Integer> {
     return isEtcdctl() ? pods.subList(0, 1) : pods;
   }
 
-  private int run(List<String> command, Map<ConnectionFlag, String> variables, List<String> prefix)
+  /** Tries the live history first, because that needs neither a Job nor its permissions. */
+  private int runWithBackups(List<String> command, Map<ConnectionFlag, String> variables, String launcher, BackupReader backups, List<Pod> pods)
+      throws InterruptedException {
+    var typed = UndoArguments.of(command, PointInTime.systemClock());
+    if (typed.source().isEmpty()) {
+      boolean exist = BackupStorage.of(backups.cluster().getSpec().backup()).isPresent();
+      int code = run(command, variables, launcher, exist && !typed.has("--from-.*"));
+      if (code != NEEDS_BACKUPS) {
+        return code;
+      }
+    }
+    var obstacle = backups.obstacle(typed);
+    if (obstacle.isEmpty()) {
+      return backups.run(typed, pods, launcher);
+    }
+    spec.commandLine().getErr().println("kubectl kvorum: " + obstacle.get());
+    return typed.source().isEmpty() ? run(command, variables, launcher, false) : 1;
+  }
+
+  private int run(List<String> command, Map<ConnectionFlag, String> variables, String launcher, boolean hasBackups)
       throws InterruptedException {
     ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
     Map<String, String> environment = builder.environment();
@@ -180,7 +212,8 @@ final class ClientCommand implements Callable<Integer> {
     Stream.of(ConnectionFlag.values()).map(ConnectionFlag::variable).forEach(environment::remove);
     variables.forEach((flag, value) -> environment.put(flag.variable(), value));
     environment.put("JAVA_HOME", System.getProperty("java.home"));
-    environment.put("KVORUM_UNDO_COMMAND", ShellWords.join(prefix) + " undo " + name);
+    environment.put("KVORUM_UNDO_COMMAND", launcher);
+    environment.compute("KVORUM_UNDO_HAS_BACKUPS", (_, _) -> hasBackups ? "true" : null);
     try {
       Process process = builder.start();
       Runtime.getRuntime().addShutdownHook(new Thread(process::destroy));
