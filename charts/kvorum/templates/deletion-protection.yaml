@@ -45,7 +45,7 @@ spec:
   - name: advice
     expression: >-
       ' To switch the protection off, run: kubectl patch kvorumcluster ' + variables.cluster + ' -n ' + params.metadata.namespace +
-      ' --type=merge -p \'{"spec":{"deletion":{"protect":false}}}\''
+      ' --type=merge -p \'{"metadata":{"uid":"' + params.metadata.uid + '"},"spec":{"deletion":{"protect":false}}}\''
   validations:
   # The parameter comes from a cache, so the object itself has the last word.
   - expression: >-
@@ -65,7 +65,7 @@ spec:
     messageExpression: >-
       'This PVC holds data of the KvorumCluster ' + variables.cluster + ', which has deletion protection.' +
       ' To give the member a new volume, run: kubectl kvorum replace ' + variables.cluster + ' ' +
-      variables.labels['kvorum.io/member'] + ' -n ' + params.metadata.namespace + '.' + variables.advice
+      variables.labels['kvorum.io/member'] + ' -n ' + params.metadata.namespace + ' --fingerprint=' + params.metadata.uid + '.' + variables.advice
   # The garbage collector may delete the CAs of a former cluster of the same name.
   - expression: >-
       request.resource.resource != 'secrets' || !variables.labelled ||

@@ -2,6 +2,7 @@ package io.kvorum.operator.plan;
 
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.BootstrapSpec;
+import io.kvorum.operator.desired.AdvisedCommand;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.observe.Inventory.BootstrapMatch;
 import io.kvorum.operator.observe.Inventory.State;
@@ -231,11 +232,8 @@ public final class ExistingData {
           "this KvorumCluster was restored or copied from cluster "
               + Api.id(expected)
               + " and waits for that cluster's PVCs; "
-              + "restore them, or start without them: kubectl annotate kvc "
-              + situation.cluster().getMetadata().getName()
-              + " "
-              + Names.CLUSTER_ID
-              + "-");
+              + "restore them, or start without them: "
+              + AdvisedCommand.annotate(situation.cluster(), Names.CLUSTER_ID, ""));
     }
     if (spare.isEmpty() || asksForOtherData(situation.spec().bootstrap())) {
       return new None();

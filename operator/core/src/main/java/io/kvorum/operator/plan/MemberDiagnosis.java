@@ -3,6 +3,7 @@ package io.kvorum.operator.plan;
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.Condition.Status;
 import io.kvorum.operator.crd.Sizes;
+import io.kvorum.operator.desired.AdvisedCommand;
 import io.kvorum.operator.event.FatalLine;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.observe.Observation.PodState;
@@ -71,18 +72,18 @@ public final class MemberDiagnosis {
               .map(ended -> " (" + lastLine(ended) + ")")
               .orElse("")
           + "; "
-          + refusalRemedy(member);
+          + refusalRemedy(situation, member);
     }
     return pod.ready() ? ready(situation, member) : notReady(situation, member, pod);
   }
 
   /** Returns the next step for a member that refuses its data directory. */
-  public static String refusalRemedy(MemberView member) {
+  public static String refusalRemedy(Situation situation, MemberView member) {
     String command =
         member.voter(member.listed().isPresent())
-            ? "kvorum replace " + member.spec().clusterName()
-            : "delete kvm";
-    return "correct what its log names, or run kubectl %s %s, which keeps the volume"
+            ? AdvisedCommand.plugin(situation.cluster(), "replace")
+            : "kubectl -n " + situation.cluster().getMetadata().getNamespace() + " delete kvm";
+    return "correct what its log names, or run %s %s, which keeps the volume"
         .formatted(command, member.name());
   }
 

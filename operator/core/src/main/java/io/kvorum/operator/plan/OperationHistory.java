@@ -10,6 +10,7 @@ import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationSpec;
 import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.crd.StorageSpec;
+import io.kvorum.operator.desired.AdvisedCommand;
 import io.kvorum.operator.desired.KubernetesJson;
 import io.kvorum.operator.desired.ServerOptions;
 import io.kvorum.operator.observe.Authorship;
@@ -134,10 +135,10 @@ public final class OperationHistory {
                 new Verdict(
                     Phase.REJECTED,
                     ("its backup is older than this KvorumCluster, so it may have run on an earlier"
-                            + " one; remove it from Git, and to restore that backup, run kubectl"
-                            + " kvorum restore %s %s --acknowledge-data-loss")
+                            + " one; remove it from Git, and to restore that backup, run"
+                            + " %s %s --acknowledge-data-loss")
                         .formatted(
-                            operation.getSpec().clusterRef(),
+                            AdvisedCommand.plugin(cluster, "restore"),
                             operation.getSpec().restoreInPlace().backupRef())));
   }
 

@@ -5,6 +5,7 @@ import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.ImageSpec;
 import io.kvorum.operator.crd.UpdateSpec;
+import io.kvorum.operator.desired.AdvisedCommand;
 import io.kvorum.operator.desired.Revision;
 import io.kvorum.operator.desired.RevisionRecord;
 import io.kvorum.operator.desired.RevisionRecord.Failure;
@@ -88,7 +89,7 @@ public record RevisionTrials(
   }
 
   private String advice(Failure failure) {
-    String retry = "kubectl kvorum restart " + situation.cluster().getMetadata().getName();
+    String retry = AdvisedCommand.plugin(situation.cluster(), "restart");
     return failure.cause() + "; revert or correct the spec, or try again with " + retry;
   }
 

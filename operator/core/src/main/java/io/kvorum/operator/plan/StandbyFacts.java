@@ -7,6 +7,7 @@ import io.kvorum.operator.crd.StandbySpec;
 import io.kvorum.operator.crd.StandbyStatus;
 import io.kvorum.operator.crd.StandbyStatus.State;
 import io.kvorum.operator.crd.StandbyStatusBuilder;
+import io.kvorum.operator.desired.AdvisedCommand;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.observe.Observation;
@@ -136,7 +137,6 @@ public final class StandbyFacts {
           new Health(
               Status.UNKNOWN, Reason.NO_LEADER, "no leader reports the state of the standby"));
     }
-    String name = situation.cluster().getMetadata().getName();
     return status(situation)
         .flatMap(
             status ->
@@ -144,13 +144,13 @@ public final class StandbyFacts {
                   case PROMOTED -> Optional.empty();
                   case FOLLOWING -> Optional.of(following(situation, status));
                   case SEEDING -> loading(situation, status);
-                  case DIVERGED -> no(Reason.DIVERGED, diverged(name, status));
+                  case DIVERGED -> no(Reason.DIVERGED, diverged(situation, status));
                   case NONE ->
                       no(
                           Reason.NOT_FOLLOWING,
                           "the cluster has spec.standby, but it has its own data or a version"
-                              + " without standbys, and accepts writes; run kubectl kvorum follow "
-                              + name
+                              + " without standbys, and accepts writes; run "
+                              + AdvisedCommand.plugin(situation.cluster(), "follow")
                               + ", or remove spec.standby");
                 });
   }
@@ -171,18 +171,18 @@ public final class StandbyFacts {
   }
 
   /** The store's message names the flag exactly when a confirmation can help. */
-  private static String diverged(String name, StandbyStatus status) {
+  private static String diverged(Situation situation, StandbyStatus status) {
     String remedy =
         status.problem().contains("--accept-source")
-            ? "if the source is right, run kubectl kvorum follow %1$s --accept-source"
-            : "if spec.standby was wrong, correct it and run kubectl kvorum follow %1$s; if the"
+            ? "if the source is right, run %s --accept-source"
+            : "if spec.standby was wrong, correct it and run %s; if the"
                 + " source is right, create a new standby";
     return "the standby has stopped following, because the source has or may have other data"
         + detail(status)
-        + "; if the source has lost data, keep this copy with kubectl kvorum promote "
-        + name
+        + "; if the source has lost data, keep this copy with "
+        + AdvisedCommand.plugin(situation.cluster(), "promote")
         + " --force; "
-        + remedy.formatted(name);
+        + remedy.formatted(AdvisedCommand.plugin(situation.cluster(), "follow"));
   }
 
   private static int maxLagSeconds(Situation situation) {

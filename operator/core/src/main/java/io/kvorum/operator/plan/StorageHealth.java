@@ -2,6 +2,7 @@ package io.kvorum.operator.plan;
 
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.Sizes;
+import io.kvorum.operator.desired.AdvisedCommand;
 import io.kvorum.operator.observe.StoreState.ActiveAlarm;
 import io.kvorum.operator.observe.StoreState.Capacity;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
@@ -126,8 +127,8 @@ public record StorageHealth(State state, String message) {
           State.QUOTA_EXCEEDED,
           "writes are refused, because the database has reached its quota of "
               + Sizes.text(situation.spec().effectiveQuota())
-              + "; raise spec.quotaBytes, or delete keys and compact; then run etcdctl alarm"
-              + " disarm");
+              + "; raise spec.quotaBytes, or delete keys and compact; then run "
+              + AdvisedCommand.disarm(situation.cluster()));
     }
     return was(situation, State.VOLUME_FULL)
         ? new StorageHealth(
@@ -137,7 +138,8 @@ public record StorageHealth(State state, String message) {
         : new StorageHealth(
             State.NO_SPACE_ALARM,
             "writes are refused, because the NOSPACE alarm is still raised; the members that"
-                + " respond have free space, so run etcdctl alarm disarm");
+                + " respond have free space, so run "
+                + AdvisedCommand.disarm(situation.cluster()));
   }
 
   private static StorageHealth writable(Situation situation) {

@@ -1,6 +1,7 @@
 package io.kvorum.operator.plan;
 
 import io.kvorum.operator.crd.Condition;
+import io.kvorum.operator.desired.AdvisedCommand;
 import io.kvorum.operator.event.EventReason;
 import java.time.Duration;
 import java.util.List;
@@ -139,8 +140,8 @@ public record VolumeHealth(Condition.Status status, String reason, String messag
     } else if (blockingVoter(situation).isPresent()) {
       String voter = blockingVoter(situation).get().name();
       step =
-          "the data cannot move while %s is down, so bring that member back, or run kubectl kvorum replace %s %s"
-              .formatted(voter, situation.cluster().getMetadata().getName(), voter);
+          "the data cannot move while %s is down, so bring that member back, or run %s %s"
+              .formatted(voter, AdvisedCommand.plugin(situation.cluster(), "replace"), voter);
     } else if (isStuck(situation)) {
       step =
           "the operator has failed to move the data and tries again, so take a backup, and make"

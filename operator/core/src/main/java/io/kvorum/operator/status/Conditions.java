@@ -5,6 +5,7 @@ import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.Condition.Status;
 import io.kvorum.operator.crd.KvorumMemberStatus;
 import io.kvorum.operator.crd.KvorumMemberStatusBuilder;
+import io.kvorum.operator.desired.AdvisedCommand;
 import io.kvorum.operator.event.Explanation;
 import io.kvorum.operator.event.Readiness;
 import io.kvorum.operator.event.Text;
@@ -435,7 +436,6 @@ final class Conditions {
   }
 
   private void attention() {
-    String name = situation.cluster().getMetadata().getName();
     boolean lost = situation.clusterId() != 0 && !situation.hibernating() && !situation.quorumAvailable()
         && QuorumLoss.kind(situation) == QuorumLoss.Kind.PERMANENT;
     if (Identity.find(situation).isPresent()) {
@@ -445,7 +445,7 @@ final class Conditions {
     } else if (lost) {
       set("OperatorAttention", Status.TRUE, "InterventionNeeded", QuorumLoss.remedy(situation));
     } else if (!plan.memory().hashMismatch().isEmpty()) {
-      set("OperatorAttention", Status.TRUE, "InterventionNeeded", plan.memory().hashMismatch() + "; replace the wrong member with kubectl kvorum replace " + name + " MEMBER");
+      set("OperatorAttention", Status.TRUE, "InterventionNeeded", plan.memory().hashMismatch() + "; replace the wrong member with " + AdvisedCommand.plugin(situation.cluster(), "replace") + " MEMBER");
     } else if (plan.progress().reason() == Reason.WAITING_FOR_USER || plan.progress().reason() == Reason.DEADLINE_EXCEEDED) {
       set("OperatorAttention", Status.TRUE, "InterventionNeeded", plan.progress().message());
     } else if (standby(StandbyFacts.Reason.DIVERGED).isPresent()) {

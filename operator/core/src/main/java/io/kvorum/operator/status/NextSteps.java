@@ -86,7 +86,7 @@ final class NextSteps {
       return replacement(situation);
     }
     if (member.refusesData()) {
-      return MemberDiagnosis.refusalRemedy(member);
+      return MemberDiagnosis.refusalRemedy(situation, member);
     }
     if (member.answer().filter(StorageHealth::isOutOfSpace).isPresent()) {
       return "raise spec.storage.size, or delete keys and compact";

@@ -5,6 +5,7 @@ import io.kvorum.operator.crd.BootstrapSpec;
 import io.kvorum.operator.crd.Condition.Status;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.StandbyStatus;
+import io.kvorum.operator.desired.AdvisedCommand;
 import io.kvorum.operator.desired.InitialBootstrap;
 import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.observe.CredentialsReport.Reason;
@@ -185,7 +186,7 @@ public record InheritedUsers(String origin, Set<String> names) {
     return new CredentialsReport(
         Status.FALSE,
         Reason.INHERITED_USERS,
-        "users that came with the data keep their access, but are not managed; copy their KvorumUsers and Secrets, or confirm their removal with kubectl annotate kvc %s %s=USER,USER; the users are %s"
-            .formatted(cluster.getMetadata().getName(), REMOVE, users));
+        "users that came with the data keep their access, but are not managed; copy their KvorumUsers and Secrets, or confirm their removal with %s; the users are %s"
+            .formatted(AdvisedCommand.annotate(cluster, REMOVE, "USER,USER"), users));
   }
 }

@@ -10,6 +10,7 @@ import io.kvorum.operator.crd.KvorumUser;
 import io.kvorum.operator.crd.KvorumUserSpec;
 import io.kvorum.operator.crd.KvorumUserSpec.Authentication;
 import io.kvorum.operator.crd.KvorumUserSpec.PrefixPermission;
+import io.kvorum.operator.desired.AdvisedCommand;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.event.EventReason;
@@ -264,8 +265,11 @@ public final class UserPlanner {
             name ->
                 Finding.no(
                     Reason.USER_INHERITED,
-                    "the user %1$s came with the cluster's data and keeps its credentials; copy its current Secret, or get new credentials with kubectl annotate kvc %2$s %3$s=%1$s"
-                        .formatted(name, spec.clusterRef(), InheritedUsers.REMOVE)));
+                    "the user %s came with the cluster's data and keeps its credentials; copy its current Secret, or get new credentials with %s"
+                        .formatted(
+                            name,
+                            AdvisedCommand.annotate(
+                                cluster.object(), InheritedUsers.REMOVE, name))));
   }
 
   private String marker() {

@@ -102,7 +102,7 @@ class DataComparisonTest {
     assertThat(data.status()).isEqualTo(Condition.Status.FALSE);
     assertThat(data.reason()).isEqualTo("HashMismatch");
     assertThat(data.message()).isEqualTo("c-1 differs from c-0, c-2 at revision 900");
-    assertThat(scene.written().condition("OperatorAttention").orElseThrow().message()).endsWith("kubectl kvorum replace c MEMBER");
+    assertThat(scene.written().condition("OperatorAttention").orElseThrow().message()).containsPattern("kubectl kvorum .+ --fingerprint=\\w{8} replace c MEMBER$");
 
     scene.memory(plan.memory());
     assertThat(scene.plan().events()).isEmpty();

@@ -30,7 +30,7 @@ class OperationHistoryTest {
 
   private KvorumCluster cluster(String recovered) {
     return Serialization.unmarshal(
-        "metadata: {creationTimestamp: '%s'}\nstatus: {memory: {recovered: '%s'}}"
+        "metadata: {name: c, creationTimestamp: '%s'}\nstatus: {memory: {recovered: '%s'}}"
             .formatted(now, recovered),
         KvorumCluster.class);
   }
@@ -179,7 +179,8 @@ class OperationHistoryTest {
 
     cluster = cluster("");
     assertThat(verdict(operation("o", RESTORE, FLUX)).orElseThrow().message())
-        .endsWith("kubectl kvorum restore c a --acknowledge-data-loss");
+        .containsPattern(
+            "kubectl kvorum .+ --fingerprint=\\w{8} restore c a --acknowledge-data-loss$");
     assertThat(verdict("o", RESTORE, CREATE)).isEmpty();
     assertThat(verdict("o", RESTORE, APPLY)).isEmpty();
   }

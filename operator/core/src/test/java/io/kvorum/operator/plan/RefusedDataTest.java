@@ -50,7 +50,8 @@ class RefusedDataTest {
     Scene scene = stopped(LONG_AGO, log);
     assertThat(removes(scene)).isFalse();
     assertThat(scene.written().condition("OperatorAttention").orElseThrow().message())
-        .contains("c-2 refuses its data directory", "kubectl kvorum replace c c-2");
+        .contains("c-2 refuses its data directory")
+        .containsPattern("kubectl kvorum .+ --fingerprint=\\w{8} replace c c-2");
   }
 
   @Test

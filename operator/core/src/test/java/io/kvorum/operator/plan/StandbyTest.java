@@ -329,7 +329,7 @@ class StandbyTest {
   void followFailsIfTheAcceptedSourceContradictsTheStandby() {
     reports(in(State.DIVERGED).problem("confirm with --accept-source"));
     assertThat(scene.written().condition("StandbyInSync").orElseThrow().message())
-        .contains("kubectl kvorum follow c --accept-source");
+        .containsPattern("kubectl kvorum .+ --fingerprint=\\w{8} follow c --accept-source");
     ask("follow", Map.of());
     scene
         .operations

@@ -150,7 +150,7 @@ class AdoptionHistoriesTest {
 
     assertThat(history.world.members).isEmpty();
     assertThat(attention(history.world))
-        .contains("waits for that cluster's PVCs", "kubectl annotate kvc c kvorum.io/cluster-id-");
+        .contains("waits for that cluster's PVCs", "patch kvc c", "\"kvorum.io/cluster-id\":null");
   }
 
   @Test
@@ -183,7 +183,10 @@ class AdoptionHistoriesTest {
     History history = running(1, 3);
     Saved saved = destroy(history.world);
     restoreClaim(history.world, saved, "c-2");
-    await(history, 300, () -> attention(history.world).contains("kubectl kvorum recover c"));
+    await(
+        history,
+        300,
+        () -> attention(history.world).matches(".*--fingerprint=\\w{8} recover c .*"));
 
     history.operation(Map.of("recoverQuorum", Map.of("acknowledgeDataLoss", true)));
 

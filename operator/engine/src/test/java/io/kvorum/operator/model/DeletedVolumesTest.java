@@ -165,7 +165,8 @@ class DeletedVolumesTest {
     world.neverRuns = "c-2";
     world.deleteClaim("c-1");
     run(20);
-    assertThat(condition("VolumesIntact")).contains("kubectl kvorum replace c c-2");
+    assertThat(condition("VolumesIntact"))
+        .containsPattern("kubectl kvorum .+ --fingerprint=\\w{8} replace c c-2");
     assertThat(condition("OperatorAttention")).startsWith("TRUE").contains("c-2");
     history.operation(Map.of("replaceMember", Map.of("member", "c-2")));
     awaitServing(2, history::settled);
@@ -369,7 +370,8 @@ class DeletedVolumesTest {
     List.of("c-0", "c-1", "c-2").forEach(this::lose);
     history.pass(1);
     assertThat(condition("QuorumAvailable")).startsWith("FALSE PermanentLoss");
-    assertThat(condition("OperatorAttention")).contains("kubectl kvorum restore");
+    assertThat(condition("OperatorAttention"))
+        .containsPattern("kubectl kvorum .+ --fingerprint=\\w{8} restore c");
   }
 
   @Test

@@ -70,7 +70,9 @@ final class ClientCommand implements Callable<Integer> {
               "Runs " + program + " against a cluster.",
               "It logs in as root, unless you pass --user or --cert.");
       if (name.matches("undo|history")) {
-        line.getCommandSpec().usageMessage().footer("After a compaction, or with --from-backup [BACKUP], a Job reads the backups.");
+        line.getCommandSpec()
+            .usageMessage()
+            .footer("After a compaction, or with --from-backup [BACKUP], a Job reads the backups.");
       }
       root.addSubcommand(name, line.setUnmatchedOptionsArePositionalParams(true));
     }
@@ -123,7 +125,7 @@ final class ClientCommand implements Callable<Integer> {
     }
     List<LocalPortForward> forwards = new ArrayList<>();
     try (Objects objects = plugin.objects()) {
-      var target = new ClientEnvironment(objects.client(), Plugin.cluster(objects, name));
+      var target = new ClientEnvironment(objects.client(), plugin.cluster(objects, name));
       Map<ConnectionFlag, String> variables = target.variables(given);
       variables.keySet().removeAll(given);
       List<Pod> pods = pods(target);
@@ -186,7 +188,12 @@ final class ClientCommand implements Callable<Integer> {
   }
 
   /** Tries the live history first, because that needs neither a Job nor its permissions. */
-  private int runWithBackups(List<String> command, Map<ConnectionFlag, String> variables, String launcher, BackupReader backups, List<Pod> pods)
+  private int runWithBackups(
+      List<String> command,
+      Map<ConnectionFlag, String> variables,
+      String launcher,
+      BackupReader backups,
+      List<Pod> pods)
       throws InterruptedException {
     var typed = UndoArguments.of(command, PointInTime.systemClock());
     if (typed.source().isEmpty()) {
@@ -204,7 +211,11 @@ final class ClientCommand implements Callable<Integer> {
     return typed.source().isEmpty() ? run(command, variables, launcher, false) : 1;
   }
 
-  private int run(List<String> command, Map<ConnectionFlag, String> variables, String launcher, boolean hasBackups)
+  private int run(
+      List<String> command,
+      Map<ConnectionFlag, String> variables,
+      String launcher,
+      boolean hasBackups)
       throws InterruptedException {
     ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
     Map<String, String> environment = builder.environment();

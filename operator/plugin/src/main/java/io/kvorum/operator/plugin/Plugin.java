@@ -12,6 +12,7 @@ import io.kvorum.operator.crd.KvorumOperationSpecBuilder;
 import io.kvorum.operator.crd.KvorumOperationStatus;
 import io.kvorum.operator.crd.StandbyStatus;
 import io.kvorum.operator.crd.TlsSpec;
+import io.kvorum.operator.desired.AdvisedCommand;
 import io.kvorum.operator.runtime.OperatorVersion;
 import io.kvorum.operator.runtime.local.StandardErrorLog;
 import io.kvorum.operator.runtime.local.UsageErrors;
@@ -65,6 +66,9 @@ public final class Plugin {
   @Option(names = "--no-wait", scope = ScopeType.INHERIT, description = "Return immediately instead of waiting until the operation has finished.")
   private boolean noWait;
 
+  @Option(names = "--fingerprint", scope = ScopeType.INHERIT, description = "Refuse any other cluster or history. It takes the value from a status message, or the KvorumCluster's UID.")
+  private String fingerprint;
+
   private final Supplier<Objects> given;
 
   public Plugin() {
@@ -89,6 +93,7 @@ public final class Plugin {
     root.getCommandSpec().version("kubectl kvorum " + OperatorVersion.read());
     root.getSubcommands().values().forEach(command -> command.getCommandSpec().version(root.getCommandSpec().version()));
     return root
+        .setAllowSubcommandsAsOptionParameters(true)
         .setCaseInsensitiveEnumValuesAllowed(true)
         .registerConverter(Instant.class, text -> instant(text, PointInTime.systemClock()))
         .setParameterExceptionHandler(new UsageErrors())
@@ -277,8 +282,8 @@ public final class Plugin {
     if (into == null && !acknowledged) {
       throw new CommandLine.ParameterException(
           spec.subcommands().get("restore"),
-          "restoring " + cluster + " in place loses everything written after the backup; confirm it with --acknowledge-data-loss, or restore into a new cluster:"
-              + " kubectl kvorum restore " + cluster + " " + backup + " --into NEW | kubectl apply -f -");
+          "restoring " + cluster + " in place loses everything written after the backup; confirm it with --acknowledge-data-loss, or restore into a new cluster"
+              + " by adding --into NEW | kubectl apply -f -");
     }
     if (into == null && time != null) {
       throw new CommandLine.ParameterException(spec.subcommands().get("restore"), "--time works only with --into; use --revision to restore in place");
@@ -368,8 +373,13 @@ public final class Plugin {
     objects.doubt(cluster).ifPresent(spec.commandLine().getErr()::println);
   }
 
-  static KvorumCluster cluster(Objects objects, String name) {
-    return objects.cluster(name).orElseThrow(() -> new PluginException("there is no cluster " + name + "; check the name and --namespace"));
+  KvorumCluster cluster(Objects objects, String name) {
+    KvorumCluster found = objects.cluster(name).orElseThrow(() -> new PluginException("there is no cluster " + name + "; check the name and --namespace"));
+    if (fingerprint != null && !fingerprint.equals(AdvisedCommand.fingerprint(found)) && !fingerprint.equals(found.getMetadata().getUid())) {
+      throw new PluginException("this command was printed for another cluster, or before a restore, recovery or promotion of " + name
+          + "; check --context, and take the current advice from kubectl kvorum status");
+    }
+    return found;
   }
 
   /** Returns the first words of a command that reaches the same namespace. */

@@ -22,6 +22,7 @@ class ClientCommandTest {
     "get demo a --prefix -w json -n shop, get a --prefix -w json",
     "-n shop put demo a -- -n, put a -- -n",
     "put demo -- -a --member, put -- -a --member",
+    "-n backup get demo a, get a",
     "put demo status get, put status get",
     "undo demo a -h, undo a -h",
     "client demo status --member demo-1, status",

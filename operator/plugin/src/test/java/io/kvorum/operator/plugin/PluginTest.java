@@ -16,6 +16,7 @@ import io.kvorum.operator.crd.KvorumMemberStatus;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationStatus;
 import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
+import io.kvorum.operator.desired.AdvisedCommand;
 import io.kvorum.operator.runtime.OperatorVersion;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -81,6 +82,27 @@ class PluginTest {
     assertThat(run("follow", "main", "--accept-source", "--no-wait")).isZero();
     assertThat(asked).map(one -> one.getMetadata().getAnnotations().toString())
         .containsExactly("{}", "{kvorum.io/skip-lease-check=true}", "{kvorum.io/accept-source=true}");
+  }
+
+  @Test
+  void an_advised_command_refuses_another_cluster_and_another_history() {
+    KvorumCluster namesake = cluster();
+    namesake.getMetadata().setUid("other");
+    KvorumCluster restored = cluster();
+    restored.setStatus(Serialization.unmarshal("clusterID: 1f", KvorumClusterStatus.class));
+    for (KvorumCluster other : List.of(namesake, restored)) {
+      assertThat(paste(AdvisedCommand.plugin(other, "recover") + " --acknowledge-data-loss --no-wait")).isOne();
+      assertThat(paste(AdvisedCommand.plugin(other, "promote") + " --force --no-wait")).isOne();
+    }
+    assertThat(err.toString().lines()).hasSize(4).allMatch(line -> line.contains("printed for another cluster"));
+    assertThat(asked).isEmpty();
+
+    assertThat(paste(AdvisedCommand.plugin(cluster(), "promote") + " --force --no-wait")).isZero();
+    assertThat(asked).hasSize(1);
+  }
+
+  private int paste(String command) {
+    return run(command.replace("kubectl kvorum ", "").split(" "));
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.kvorum.operator.plan.rung;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumMemberStatus;
 import io.kvorum.operator.crd.StartMode;
+import io.kvorum.operator.desired.AdvisedCommand;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.DataReport;
 import io.kvorum.operator.observe.Observation.PodState;
@@ -208,8 +209,7 @@ final class Adoption implements Rung {
     return "the existing members have no quorum, and "
         + members.size()
         + " of their PVCs exist; restore the missing PVCs, or continue with what is left: "
-        + "kubectl kvorum recover "
-        + situation.cluster().getMetadata().getName()
+        + AdvisedCommand.plugin(situation.cluster(), "recover")
         + " --acknowledge-data-loss";
   }
 }

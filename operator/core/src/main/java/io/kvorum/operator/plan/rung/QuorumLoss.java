@@ -8,6 +8,7 @@ import io.kvorum.operator.crd.KvorumMemberStatus.Phase;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationStatus;
 import io.kvorum.operator.crd.StartMode;
+import io.kvorum.operator.desired.AdvisedCommand;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.BackupFacts;
@@ -116,9 +117,9 @@ public final class QuorumLoss implements Rung {
 
   /** Says what the user can do about a permanent loss. */
   public static String remedy(Situation situation) {
-    String name = situation.cluster().getMetadata().getName();
     return (situation.members().stream().allMatch(MemberView::volumeLost)
-        ? "no member has a volume any more, so run kubectl kvorum restore " + name + " BACKUP" : "see status.survivors, then run kubectl kvorum recover " + name)
+        ? "no member has a volume any more, so run " + AdvisedCommand.plugin(situation.cluster(), "restore") + " BACKUP"
+        : "see status.survivors, then run " + AdvisedCommand.plugin(situation.cluster(), "recover"))
         + " --acknowledge-data-loss; " + BackupFacts.newestVerified(situation);
   }
 
