@@ -92,8 +92,11 @@ func (k *kube) tool(name string, args ...string) error {
 func (k *kube) plugin(args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 6*time.Minute)
 	defer cancel()
-	out, err := k.command(ctx, "", filepath.Join(filepath.Dir(filepath.Dir(filepath.Dir(k.scripts))), "operator/target/kvorum-operator/bin/kubectl-kvorum"), args...)
-	return out, err
+	return k.command(ctx, "", k.pluginPath(), args...)
+}
+
+func (k *kube) pluginPath() string {
+	return filepath.Join(k.scripts, "../../../operator/target/kvorum-operator/bin/kubectl-kvorum")
 }
 
 // apply server-side applies documents; the answer is the error's text when the API server refuses them.

@@ -85,6 +85,10 @@ func All() []Group {
 				{"backup-applied-again", "etcd-snapshot"},
 			},
 		}},
+		{"undo", 1, 420 * time.Second, [][][]string{
+			{{"install-operator"}},
+			{{"chains"}, {"undo"}},
+		}},
 		{"slow-members", 1, 420 * time.Second, [][][]string{
 			{{"install-operator"}},
 			{{"slow-start"}, {"slow-restore"}},
