@@ -88,7 +88,7 @@ final class PlanWriter {
         if (watch || attempt > 0) {
           deleted.catchUp();
         }
-        dropWritten(batch, attempt > 0);
+        dropWritten(batch, attempt > 0 || resumesObjects);
         if (batch.isEmpty() || commit(batch)) {
           return;
         }
