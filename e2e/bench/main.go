@@ -55,6 +55,7 @@ var commands = []command{
 	{"cost", "the cost of puts and gets beside that of -old, in many short turns", 9, fairness.Cost},
 	{"lone", "what fair shares cost a lone client", 9, fairness.Lone},
 	{"undo", "kvorum undo of a large deleted prefix, with a heap of 128 MiB", 1, undo.Command},
+	{"namespace", "kvorum undo of 1,000 Kubernetes objects from a backup of 100,000", 1, undo.NamespaceCommand},
 	{"usage", "usage by prefix, and puts with and without a quota", 1, usage.Command},
 }
 

@@ -1,4 +1,4 @@
-// Package undo measures how fast kvorum undo restores a deleted prefix from the history of one member, and checks every value.
+// Package undo measures how fast kvorum undo restores a deleted prefix or namespace on one member, and checks every value.
 package undo
 
 import (
