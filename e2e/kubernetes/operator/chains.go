@@ -38,6 +38,7 @@ func backupChains(w *world) error {
 		func() (err error) { c.full, err = c.nextRun(""); return err },
 		c.recordADelta,
 		c.restoreTheDelta,
+		c.checkpoint,
 		c.closeAndPrune,
 		func() error { return w.tool("kubectl", "delete", "namespace", c.namespace, "--wait=false") })
 }
@@ -124,6 +125,20 @@ func (c *chain) restoreTheDelta() error {
 	return c.tool("kubectl", "-n", c.namespace, "delete", "kvc", restored.name, "--wait=false")
 }
 
+// checkpoint restarts the member, so that the next chain starts after the end of this one.
+func (c *chain) checkpoint() error {
+	return suite.InOrder(
+		func() error { return c.fill("in no delta", 3) },
+		func() error { return c.tool("kubectl", "-n", c.namespace, "delete", "pod", c.name+"-0") },
+		func() error {
+			return c.tool("kubectl", "-n", c.namespace, "wait", "pod", c.name+"-0", "--for=create", "--timeout=2m")
+		},
+		func() error {
+			return c.tool("kubectl", "-n", c.namespace, "wait", "pod", c.name+"-0", "--for=condition=Ready", "--timeout=3m")
+		},
+		func() error { return c.ready(3 * time.Minute) })
+}
+
 func (c *chain) closeAndPrune() error {
 	second, err := c.nextRun(c.full)
 	if err != nil {
@@ -138,9 +153,9 @@ func (c *chain) closeAndPrune() error {
 		return err
 	}
 	pruned := func(name string) bool { return slices.Contains(before, name) && !strings.HasPrefix(name, second) }
-	return await("only two full backups and the delta between them are left", 5*time.Minute, func() error {
+	return await("only the two newer full backups are left", 5*time.Minute, func() error {
 		left, err := c.manifests()
-		if err != nil || len(left) != 3 || slices.ContainsFunc(left, pruned) {
+		if err != nil || len(left) != 2 || slices.ContainsFunc(left, pruned) {
 			return fmt.Errorf("the repository has %v: %v", left, err)
 		}
 		if objects, err := c.list("-n", c.namespace, "kvb"); err != nil || len(objects) != 2 {

@@ -41,6 +41,11 @@ record BackupReader(Objects objects, KvorumCluster cluster, PrintWriter err) {
     }
   }
 
+  boolean exist() {
+    var taken = Optional.ofNullable(cluster.known().backup()).map(one -> one.lastRevision());
+    return taken.isPresent() && BackupStorage.of(cluster.getSpec().backup()).isPresent();
+  }
+
   /** Returns why this user cannot read the backups, before anything is created. */
   Optional<String> obstacle(UndoArguments arguments) {
     if (arguments.has("--user|--cert|--auth-jwt-token")) {

@@ -8,7 +8,6 @@ import io.kvorum.client.PointInTime;
 import io.kvorum.client.ShellWords;
 import io.kvorum.operator.crd.KvorumClusterStatus.Member;
 import io.kvorum.operator.crd.KvorumMemberStatus.Role;
-import io.kvorum.operator.desired.BackupStorage;
 import io.kvorum.operator.desired.PodConfig;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -197,8 +196,7 @@ final class ClientCommand implements Callable<Integer> {
       throws InterruptedException {
     var typed = UndoArguments.of(command, PointInTime.systemClock());
     if (typed.source().isEmpty()) {
-      boolean exist = BackupStorage.of(backups.cluster().getSpec().backup()).isPresent();
-      int code = run(command, variables, launcher, exist && !typed.has("--from-.*"));
+      int code = run(command, variables, launcher, backups.exist() && !typed.has("--from-.*"));
       if (code != NEEDS_BACKUPS) {
         return code;
       }
