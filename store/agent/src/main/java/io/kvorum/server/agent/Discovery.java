@@ -47,6 +47,7 @@ final class Discovery implements MetricSource, AutoCloseable {
     Discovery discovery = new Discovery(new ReadinessLatch(Path.of(settings.controlSocket() + ".served"), Thread::startVirtualThread));
     try {
       discovery.openRegistration(settings, upstream, tlsFailed, loops, duties, random);
+      duties.every("readiness-marker", Thread::startVirtualThread, 5_000, 5_000, discovery.latch::restore);
       return discovery;
     } catch (IOException | RuntimeException e) {
       discovery.close();

@@ -49,9 +49,17 @@ final class ReadinessLatch {
     };
   }
 
+  /** Creates the marker if it is missing, as after the temporary directory was cleaned. */
+  synchronized void restore() throws IOException {
+    if (passed.get() && !CheckedFiles.exists(marker)) {
+      Files.createDirectories(marker.toAbsolutePath().getParent());
+      Files.createFile(marker);
+    }
+  }
+
   private void mark() {
     try {
-      Files.createFile(marker);
+      restore();
     } catch (IOException e) {
       warn(e);
     }

@@ -3,6 +3,7 @@ package io.kvorum.server.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.server.base.Await;
+import io.kvorum.server.base.FileTrees;
 import io.kvorum.server.runtime.LoneMember;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,7 +28,9 @@ class AgentReadinessTest {
     try (first) {
       assertThat(status(first, "/readyz")).isEqualTo(503);
       assertThat(status(first, "/readyz?once")).isEqualTo(200);
-      Await.until("the marker", () -> Files.exists(temp.resolve("old.served")));
+      Await.until("the marker", () -> Files.exists(temp.resolve("old/socket.served")));
+      FileTrees.delete(temp.resolve("old"));
+      Await.until("the marker is back", () -> Files.exists(temp.resolve("old/socket.served")));
     }
     try (TestAgent restarted = agent(url, "old");
         TestAgent ofANewPod = agent(url, "new")) {
@@ -41,7 +44,7 @@ class AgentReadinessTest {
     return new TestAgent(
         "--endpoints=" + url,
         "--listen-metrics-urls=http://127.0.0.1:0",
-        "--control-socket=" + temp.resolve(pod));
+        "--control-socket=" + Files.createDirectories(temp.resolve(pod)).resolve("socket"));
   }
 
   private static int status(TestAgent agent, String path) throws Exception {

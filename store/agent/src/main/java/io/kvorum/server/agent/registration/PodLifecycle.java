@@ -72,9 +72,11 @@ public final class PodLifecycle {
       if (open && !marked) {
         marked = true;
         LOG.info("the pod may become ready", "registered", registrar.isRegistered());
-        Files.createFile(marker);
       }
       readLabel();
+      if (open && !CheckedFiles.exists(marker)) {
+        Files.createFile(marker);
+      }
     } catch (IOException e) {
       LOG.warn("cannot use a file of the pod; check the agent's volumes", "reason", e.toString());
     }

@@ -80,6 +80,8 @@ class PodLifecycleTest {
     startAgent();
     Await.until("the entry", registrar::isRegistered);
     assertThat(readyAt(0, 1, 2)).containsExactly(false, false, true);
+    Files.delete(temp.resolve("ready"));
+    pod.poll(SECONDS.toNanos(3));
     store = Status.UNAVAILABLE;
     startAgent();
     assertThat(readyAt(3)).containsExactly(true);
