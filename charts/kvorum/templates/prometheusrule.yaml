@@ -71,6 +71,13 @@ spec:
         severity: warning
       annotations:
         summary: {{ `An application of cluster {{ $labels.namespace }}/{{ $labels.cluster }} has no working agent or no user. See the WorkloadsServed condition.` | quote }}
+    - alert: KvorumAgentDutyFailing
+      expr: (kvorum_duty_overdue_seconds > 900 or increase(kvorum_duty_failures_total[10m]) > 10) and ignoring (duty) kvorum_agent_upstream_connected
+      for: 15m
+      labels:
+        severity: warning
+      annotations:
+        summary: {{ `The periodic duty {{ $labels.duty }} of agent {{ $labels.instance }} keeps failing or hangs. See the agent's log.` | quote }}
     - alert: KvorumOperatorPassesFail
       expr: sum by (namespace, cluster) (increase(kvorum_operator_passes_total{result="error"}[15m])) > 10
       for: 5m

@@ -30,6 +30,17 @@ tests:
   - expr: sum by (duty) (ALERTS{alertname="KvorumDutyFailing",alertstate="firing"})
     eval_time: 32m
     exp_samples: [{labels: '{duty="compaction"}', value: 1}, {labels: '{duty="lease-expiry"}', value: 1}]
+- name: the alert for the duties of agents ignores members
+  interval: 1m
+  input_series:
+  - {series: 'kvorum_agent_upstream_connected{instance="agent"}', values: 0x32}
+  - {series: 'kvorum_duty_overdue_seconds{instance="agent",duty="local-tokens"}', values: 0+60x32}
+  - {series: 'kvorum_duty_failures_total{instance="agent",duty="control-socket"}', values: 0+12x32}
+  - {series: 'kvorum_duty_overdue_seconds{instance="member",duty="compaction"}', values: 0+60x32}
+  promql_expr_test:
+  - expr: sum by (duty) (ALERTS{alertname="KvorumAgentDutyFailing",alertstate="firing"})
+    eval_time: 32m
+    exp_samples: [{labels: '{duty="local-tokens"}', value: 1}, {labels: '{duty="control-socket"}', value: 1}]
 - name: a clock that is more than a second behind fires an alert
   interval: 1m
   input_series:
