@@ -51,8 +51,13 @@ public final class FastClock implements DutyClock {
   /** Returns when each duty that became due has run, and has been scheduled again. */
   public synchronized void advance(Duration by) throws InterruptedException {
     nanos += by.toNanos();
+    runDueWithin(Duration.ZERO);
+  }
+
+  /** Runs the duties that are due soon, but lets no time pass. */
+  public synchronized void runDueWithin(Duration soon) throws InterruptedException {
     waiting.values().removeIf(wait -> wait.timer.isShutdown() || wait.run.isCancelled());
-    start(nanos);
+    start(nanos + soon.toNanos());
     long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
     while (!running.isEmpty() && deadline - System.nanoTime() > 0) {
       wait(10_000);

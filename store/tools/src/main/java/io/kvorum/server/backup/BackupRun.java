@@ -42,7 +42,7 @@ import java.util.stream.Stream;
  * <ol>
  *   <li>A backup of that id that is there already is the answer: the run before was interrupted behind its end.
  *   <li>The best member freezes its state. For a delta it must have the same history ({@link DeltaBase}) and the log behind the newest backup of the chain; when it has not, another member may.
- *   <li>A delta becomes a full backup if its chain cannot be restored. In a scheduled run, it also does if a full backup is due, or if no member can continue the chain.
+ *   <li>A delta becomes a full backup if its chain cannot be restored, or ends in the future. In a scheduled run, it also does if a full backup is due, or if no member can continue the chain.
  *   <li>A full backup is refused if the repository holds only other clusters' backups ({@link RepositoryGuard}).
  *   <li>The log goes first, because the member keeps only so much of it while writes go on. Its chunks are cut the same way each time, so one that an interrupted run sent is found by its content.
  *   <li>If a full backup would leave a {@link Hole}, a delta closes the previous chain. If no member has the log for that, the full backup goes on.
@@ -126,7 +126,8 @@ final class BackupRun {
       Source source = null;
       try {
         source = sources.best(readBefore());
-        return run(source);
+        Optional<PublishedBackup> published = run(source);
+        return published.isPresent() ? published.get() : run(source).orElseThrow();
       } catch (Source.LostException lost) {
         if (attempt >= ATTEMPTS_MAX) {
           throw new BackupException(Reason.SOURCE_UNAVAILABLE, lost.getMessage(), lost);
@@ -228,7 +229,8 @@ final class BackupRun {
     }
   }
 
-  private PublishedBackup run(Source source) throws IOException {
+  /** Returns nothing if the delta has become a full backup, which must begin again. */
+  private Optional<PublishedBackup> run(Source source) throws IOException {
     Instant started = repository.now();
     DescribeResponse member = source.describe();
     String cluster = MemberIds.hex(member.getHeader().getClusterId());
@@ -250,6 +252,10 @@ final class BackupRun {
     try (RunningBackup running = before == null ? RunningBackup.begin(source, run, 0, 0) : RunningBackup.begin(source, run, before.toIndex(), before.term())) {
       if (chain.isPresent()) {
         DeltaBase.check(repository, chain.get(), running);
+        if (closes.isEmpty() && member.getLeader() != 0 && endsInFuture(chain.get().last(), running.begun)) {
+          becomeFull("the newest chain ends in the future, at " + before.toTime());
+          return Optional.empty();
+        }
       } else if (!settings.shared) {
         RepositoryGuard.requireOwn(known, cluster, history(running.begun));
       }
@@ -266,10 +272,21 @@ final class BackupRun {
       if (closes.isEmpty()) {
         complete(running, place, source);
       }
-      return published;
+      return Optional.of(published);
     } catch (BackupException failed) {
       throw DiskFullErrors.ofDestination(failed, objects.location(), member.getSizes().getHistory());
     }
+  }
+
+  /** A time is in the future only if it is so for both the member and this process. */
+  private Instant now(BackupBeginResponse begun) {
+    return Instant.ofEpochMilli(Math.max(begun.getTimeMillis(), repository.now().toEpochMilli()));
+  }
+
+  private boolean endsInFuture(PublishedBackup last, BackupBeginResponse begun) throws IOException {
+    Instant now = now(begun);
+    return !begun.getHistoryId().isEmpty() && Chain.isClearlyAfter(last.manifest().span().toTime(), now)
+        && !BackupTimes.isBehind(now, HistoryBackups.containing(repository.backups().backups(), last));
   }
 
   /** Published is published: what can still fail concerns the next delta. */
@@ -324,10 +341,11 @@ final class BackupRun {
     running.log(fromIndex + 1, log);
     log.end();
     sentBytes.addAndGet(log.sentBytes());
-    Times claimed = times(begun, log, last, hasLeader);
-    Times times = earlier.map(history -> claimed.checkedAgainst(history, fromIndex)).orElse(claimed);
+    Instant now = now(begun);
+    BackupTimes claimed = times(begun, log, last, hasLeader);
+    BackupTimes times = earlier.map(history -> claimed.checkedAgainst(history, fromIndex, now, hasLeader)).orElse(claimed);
     Optional<PublishedBackup> end = earlier.filter(settings.continuous).map(history -> history.chains().getLast().getLast());
-    if (end.isPresent() && Hole.opens(end.get().manifest().span(), fromIndex, times.from)) {
+    if (end.isPresent() && (Hole.opens(end.get().manifest().span(), fromIndex, times.from()) || endsInFuture(end.get(), begun))) {
       close(end.get(), running, started, hasLeader);
     }
     List<BackupManifest.Segment> segments = chain.isPresent() ? List.of() : segments(running);
@@ -347,7 +365,7 @@ final class BackupRun {
         started,
         repository.now(),
         new BackupManifest.Span(
-            fromIndex, begun.getIndex(), begun.getTerm(), fromRevision, begun.getRevision(), times.from, times.to, Math.max(0, begun.getCompactRevision())),
+            fromIndex, begun.getIndex(), begun.getTerm(), fromRevision, begun.getRevision(), times.from(), times.to(), Math.max(0, begun.getCompactRevision())),
         new BackupManifest.ContentHash(Integer.toUnsignedLong(hash.getHash()), hash.getHashRevision(), Math.max(0, hash.getCompactRevision())),
         last.map(backup -> new BackupManifest.Previous(backup.id(), backup.sha256())),
         segments,
@@ -390,30 +408,17 @@ final class BackupRun {
     return begun.getHistoryId().isEmpty() ? Optional.empty() : Optional.of(new BackupManifest.History(begun.getHistoryId(), begun.getHistoryOrigin()));
   }
 
-  private record Times(Instant from, Instant to) {
-    private static final long SKEW_SECONDS_MAX = 60;
-
-    /** A checkpoint that is dated before a backup of earlier entries had a wrong clock, so its own backup covers no time before its end. */
-    Times checkedAgainst(HistoryBackups earlier, long checkpointIndex) {
-      boolean contradicted =
-          earlier.backups().stream()
-              .map(backup -> backup.manifest().span())
-              .anyMatch(span -> span.toIndex() < checkpointIndex && span.toTime().isAfter(from.plusSeconds(SKEW_SECONDS_MAX)) && span.toTime().isBefore(to));
-      return contradicted ? new Times(to, to) : this;
-    }
-  }
-
   /**
    * From: of the checkpoint's entry; when the log does not tell, of the first one behind it. To: what a member has when it is frozen is all that was committed a margin of time before; and
    * all before the millisecond of its last entry. A member without a leader may have been cut off for long, so only its last entry counts.
    */
-  private static Times times(BackupBeginResponse begun, LogShipping log, Optional<PublishedBackup> last, boolean hasLeader) {
+  private static BackupTimes times(BackupBeginResponse begun, LogShipping log, Optional<PublishedBackup> last, boolean hasLeader) {
     long frozen = begun.getTimeMillis() - TIME_MARGIN_MILLIS;
     long checkpoint = begun.getCheckpointTimeMillis();
     long first = checkpoint > 0 ? checkpoint : log.firstMillis() > 0 ? log.firstMillis() : frozen;
     Instant from = last.map(backup -> backup.manifest().span().toTime()).orElse(Instant.ofEpochMilli(first));
     Instant to = Instant.ofEpochMilli(Math.max(hasLeader ? frozen : 0, log.lastMillis() - 1));
-    return new Times(from, to.isBefore(from) ? from : to);
+    return new BackupTimes(from, to.isBefore(from) ? from : to);
   }
 
   private BackupManifest.State state(RunningBackup running) throws IOException {

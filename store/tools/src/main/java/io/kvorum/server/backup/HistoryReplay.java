@@ -120,7 +120,7 @@ public final class HistoryReplay implements AutoCloseable {
 
   private void begin(ByteString founders) throws IOException {
     var genesis = Genesis.of(io.kvorum.protocol.internal.Genesis.parseFrom(founders));
-    log = new LogReplay(store, genesis, new Target.AtRevision(last), new HashMap<>());
+    log = new LogReplay(store, genesis, new Target.AtRevision(last), 0, new HashMap<>());
     oldest = store.compactRevision();
     report(0);
   }

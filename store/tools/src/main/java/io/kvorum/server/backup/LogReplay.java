@@ -34,12 +34,14 @@ final class LogReplay {
   private final Machine machine;
   private final Target target;
   private final Map<Long, Long> revisions;
+  private final long misdatedIndex;
   private long term;
   private long bytes;
   private int batched;
 
   /** @param revisions gets the revision after each entry whose index is one of its keys */
-  LogReplay(MvccStore store, Genesis genesis, Target target, Map<Long, Long> revisions) {
+  LogReplay(MvccStore store, Genesis genesis, Target target, long misdatedIndex, Map<Long, Long> revisions) {
+    this.misdatedIndex = misdatedIndex;
     this.revisions = revisions;
     this.store = store;
     this.members = new Members(genesis);
@@ -73,7 +75,7 @@ final class LogReplay {
     if (entry.index() != machine.appliedIndex() + 1) {
       throw new IOException("entry " + entry.index() + " follows " + machine.appliedIndex());
     }
-    if (target instanceof Target.AtTime at && entry.timeMillis() > at.time().toEpochMilli()) {
+    if (target instanceof Target.AtTime at && entry.index() > misdatedIndex && entry.timeMillis() > at.time().toEpochMilli()) {
       return false;
     }
     switch (entry.type()) {

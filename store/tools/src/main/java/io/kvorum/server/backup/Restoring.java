@@ -148,7 +148,7 @@ public final class Restoring {
     return switch (target) {
       case Target.Latest _ -> false;
       case Target.AtRevision at -> backup.span().toRevision() >= at.revision();
-      case Target.AtTime at -> backup.log().stream().anyMatch(chunk -> chunk.lastTime().isAfter(at.time()));
+      case Target.AtTime at -> backup.span().toIndex() > chain.misdatedIndex() && backup.log().stream().anyMatch(chunk -> chunk.lastTime().isAfter(at.time()));
     };
   }
 
@@ -218,7 +218,7 @@ public final class Restoring {
   }
 
   private Restored replay(MvccStore store, io.kvorum.protocol.internal.Genesis genesis) throws IOException {
-    LogReplay replay = new LogReplay(store, Genesis.of(genesis), target, revisions);
+    LogReplay replay = new LogReplay(store, Genesis.of(genesis), target, chain.misdatedIndex(), revisions);
     Progress progress = Progress.unattended(err, "log", chain.log().stream().mapToLong(BackupManifest.LogChunk::bytes).sum(), System::nanoTime);
     for (PublishedBackup backup : chain.backups()) {
       if (target instanceof Target.Latest && backup.equals(chain.last()) && compactsAfterDeltas()) {

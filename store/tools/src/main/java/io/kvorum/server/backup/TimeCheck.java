@@ -1,5 +1,8 @@
 package io.kvorum.server.backup;
 
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
 import io.kvorum.mvcc.WorkListener;
 import io.kvorum.mvcc.WorkStep;
 import io.kvorum.raft.Entry;
@@ -20,6 +23,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -30,7 +35,9 @@ import java.util.stream.Stream;
  *   <li>an entry after it, or the checkpoint of a later backup, is earlier than that first entry;
  *   <li>that entry, or the time itself, is later than the completion of the backup;
  *   <li>the last entry before it is earlier than one of its predecessors;
- *   <li>an earlier backup shows that the chosen checkpoint already holds later entries.
+ *   <li>an earlier backup shows that the chosen checkpoint already holds later entries;
+ *   <li>the full backup had a clock that was behind, and no right one has dated the chain since;
+ *   <li>a later backup has more entries, although it ends before that first entry or the time.
  * </ol>
  *
  * <p>A doubt that spans several revisions is a refusal, and any other is a warning.
@@ -121,6 +128,7 @@ public final class TimeCheck {
     backups.stream()
         .filter(other -> !longest.backups().contains(other))
         .forEach(other -> check.compare(other, revisions));
+    check.compareEnds(revisions);
     return check.decide(revisions, scratch, err);
   }
 
@@ -164,6 +172,11 @@ public final class TimeCheck {
   }
 
   private void read(PublishedBackup backup) throws IOException {
+    if (backup.equals(chain.full()) && chain.misdatedIndex() > 0) {
+      agreed = new Stamp(chain.misdatedIndex(), agreed.millis());
+      warning = Optional.of("the future times in backup " + backup.id() + " are ignored");
+      return;
+    }
     for (LogChunk chunk : backup.manifest().log()) {
       for (Entry entry : new ChainLog(repository, chain).read(chunk)) {
         // A leader's first entry has no time.
@@ -232,6 +245,55 @@ public final class TimeCheck {
     }
   }
 
+  /** A wrong clock stretches a chain over times that the backups before or after it disprove. */
+  private void compareEnds(Map<Long, Long> revisions) {
+    List<PublishedBackup> all = selection.history().backups();
+    Span full = chain.full().manifest().span();
+    var dated = new TreeSet<>(List.of(Long.MIN_VALUE, agreed.millis()));
+    firstLater.ifPresent(entry -> dated.add(entry.millis()));
+    chain.backups().forEach(backup -> dated.add(completedMillis(backup)));
+    int first = all.indexOf(chain.full());
+    int last = all.indexOf(chain.last());
+    for (int i = 0; i < all.size(); i++) {
+      Span span = all.get(i).manifest().span();
+      Stamp end = new Stamp(span.toIndex(), span.toTime().toEpochMilli());
+      if (i <= first
+          && lowIndex >= 0
+          && (end.index() < full.fromIndex() || full.fromTime().equals(full.toTime()))
+          && Chain.isClearlyAfter(span.toTime(), chain.full().manifest().completedAt())
+          && dated.floor(end.millis()).equals(dated.floor(wanted.millis()))) {
+        suspect(ahead(end, chain.full()));
+        lowIndex = -1;
+        revisions.put(
+            lowIndex, i < first && end.millis() <= wanted.millis() ? span.toRevision() : 0);
+      } else if (i > last
+          && end.index() > highIndex
+          && end.isClearlyAfter(agreed.millis())
+          && firstLater.orElse(wanted).isClearlyAfter(completedMillis(all.get(i)))
+          && firstLater.orElse(wanted).isClearlyAfter(end.millis())) {
+        suspect("backup " + all.get(i).id() + " has later writes, but ends at " + end);
+        highIndex = end.index();
+        revisions.put(highIndex, span.toRevision());
+        if (end.millis() >= wanted.millis()) {
+          return;
+        }
+      }
+    }
+  }
+
+  /** Names the revisions between these two that can be restored, as at most four ranges. */
+  private String restorable(long low, long high) {
+    RangeSet<Long> ranges = TreeRangeSet.create();
+    for (Chain one : Chain.covering(selection.history().backups(), new Target.Latest())) {
+      long from = one.full().manifest().span().fromRevision();
+      ranges.add(Range.closedOpen(from, one.last().manifest().span().toRevision() + 1));
+    }
+    return ranges.subRangeSet(Range.closedOpen(Math.min(low, high), high + 1)).asRanges().stream()
+        .limit(4)
+        .map(range -> range.lowerEndpoint() + " to " + (range.upperEndpoint() - 1))
+        .collect(Collectors.joining(" or "));
+  }
+
   private void suspect(String evidence) {
     doubt = Optional.of(doubt.orElse(evidence));
   }
@@ -267,9 +329,7 @@ public final class TimeCheck {
             problem
                 + doubt.get()
                 + ". A clock was wrong, and nothing was restored. Choose one of the revisions "
-                + low
-                + " to "
-                + high
+                + restorable(low, high)
                 + " with --revision"
                 + (uncovered ? ", or take a newer backup" : ""));
       }

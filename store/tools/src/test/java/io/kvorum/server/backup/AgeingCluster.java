@@ -21,16 +21,16 @@ import io.kvorum.server.runtime.RestartableMember;
 import io.kvorum.server.runtime.Server;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
-/**
- * Three members in this process. Their duties follow a fast clock, and Raft follows the real one.
- */
+/** Members in this process. Their duties follow a fast clock, and Raft follows the real one. */
 final class AgeingCluster implements AutoCloseable {
-  final List<Node> nodes = List.of(new Node("m0"), new Node("m1"), new Node("m2"));
+  final List<Node> nodes;
   private final Path directory;
   private final FastClock clock;
   private final String[] flags;
@@ -89,7 +89,8 @@ final class AgeingCluster implements AutoCloseable {
     }
   }
 
-  AgeingCluster(Path directory, FastClock clock, String... flags) {
+  AgeingCluster(Path directory, FastClock clock, int size, String... flags) {
+    this.nodes = IntStream.range(0, size).mapToObj(i -> new Node("m" + i)).toList();
     this.directory = directory;
     this.clock = clock;
     this.flags = flags;
@@ -97,6 +98,16 @@ final class AgeingCluster implements AutoCloseable {
 
   List<Node> running() {
     return nodes.stream().filter(node -> node.server != null).toList();
+  }
+
+  void start() throws Exception {
+    startStopped();
+    Await.until(
+        "the history has an id",
+        () -> {
+          clock.advance(Duration.ofSeconds(1));
+          return nodes.stream().noneMatch(node -> node.describe().getHistoryId().isEmpty());
+        });
   }
 
   void startStopped() throws Exception {

@@ -61,6 +61,7 @@ class AgeingTest {
   private static final int STEPS_A_DAY = 8;
   private static final int STEPS_A_BACKUP = 4;
   private static final int HISTORY_STEPS = 3 * STEPS_A_DAY;
+  private static final long HISTORY_STEPS_MAX = HISTORY_STEPS * 11L / 10 + 1;
   private static final int BACKUP_DAYS = 4;
   private static final int JUMP_EVERY_DAYS = 10;
 
@@ -79,6 +80,7 @@ class AgeingTest {
   private int backedUp;
   private Instant jumped = Instant.EPOCH;
   private long entries;
+  private long historySteps;
 
   @Test
   @Timeout(value = 30, unit = TimeUnit.MINUTES)
@@ -90,24 +92,19 @@ class AgeingTest {
         new AgeingCluster(
             temp,
             clock,
+            3,
             "--auto-compaction-retention=72h",
             "--corrupt-check-time=48h",
             "--max-wals=1",
             "--snapshot-count=10");
     try (var _ = cluster) {
-      cluster.startStopped();
-      Await.until(
-          "the history has an id",
-          () -> {
-            clock.advance(Duration.ofSeconds(1));
-            return cluster.nodes.stream()
-                .noneMatch(node -> node.describe().getHistoryId().isEmpty());
-          });
+      cluster.start();
       ledger.add(new State(1, clock.instant(), Map.of()));
       for (int day = 0; day < DAYS; day++) {
         passDay(day);
         checkRestores(day);
         measure();
+        System.out.println("passed day " + day);
       }
       daily.forEach(AgeingTest::assertLevel);
     } catch (AssertionError | Exception e) {
@@ -131,6 +128,7 @@ class AgeingTest {
         restart(day);
       }
       clock.advance(STEP);
+      retryLostCompaction();
       write();
       if (step == jump) {
         underWrongClock(day);
@@ -202,6 +200,11 @@ class AgeingTest {
     values.put(key.toStringUtf8(), Arrays.hashCode(value));
     values.remove(deleted);
     ledger.add(new State(revision, clock.instant(), values));
+    awaitRevision(revision);
+  }
+
+  private void awaitRevision(long revision) throws InterruptedException {
+    ByteString key = ByteString.copyFromUtf8("k");
     RangeRequest read = RangeRequest.newBuilder().setKey(key).setCountOnly(true).build();
     for (Node node : cluster.running()) {
       Await.accepted(
@@ -209,13 +212,26 @@ class AgeingTest {
     }
   }
 
+  /**
+   * An unplanned election can lose a compaction. A member retries it after three minutes, but here
+   * its next turn would be a whole step later.
+   */
+  private void retryLostCompaction() throws InterruptedException {
+    Node node = cluster.running().getFirst();
+    if (historySteps == HISTORY_STEPS_MAX
+        && ledger.getLast().revision - node.describe().getCompactRevision() >= historySteps) {
+      awaitRevision(ledger.getLast().revision);
+      clock.runDueWithin(Duration.ofMinutes(3));
+    }
+  }
+
   private void checkHistory() {
-    long steps =
+    historySteps =
         ledger.getLast().revision - Math.max(1, anyMember().describe().getCompactRevision());
     // The oldest revision was current until the step after its own, so it adds one.
-    assertThat(steps)
+    assertThat(historySteps)
         .as("steps of history")
-        .isBetween(Math.min(ledger.size() - 1L, HISTORY_STEPS + 1), HISTORY_STEPS * 11L / 10 + 1);
+        .isBetween(Math.min(ledger.size() - 1L, HISTORY_STEPS + 1), HISTORY_STEPS_MAX);
   }
 
   /**

@@ -225,7 +225,7 @@ class BackupCoverageTest {
     backup("a", "full");
     backup("own-1", "delta");
     backup("users", "delta");
-    world.environment = Map.of("KVORUM_BACKUP_CASCADE_PREFIX", "own-");
+    world.environment = Map.of("KVORUM_BACKUP_CASCADE_PREFIX", "other-,own-");
     assertThat(world.run(1, "backup", "delete", "--id=a", "--cascade").toString())
         .contains("InUse", "users")
         .doesNotContain("own-1");
@@ -240,15 +240,9 @@ class BackupCoverageTest {
   void aCheckpointFromAClockThatWasBehindClaimsNoEarlierTimes() throws Exception {
     FastClock clock = new FastClock();
     world.clock = clock;
-    try (AgeingCluster cluster = new AgeingCluster(temp, clock)) {
-      cluster.startStopped();
+    try (AgeingCluster cluster = new AgeingCluster(temp, clock, 1)) {
+      cluster.start();
       var node = cluster.nodes.getFirst();
-      Await.until(
-          "the history has an id",
-          () -> {
-            clock.advance(Duration.ofSeconds(1));
-            return !node.describe().getHistoryId().isEmpty();
-          });
       world.run(0, "backup", "--endpoints=" + node.url, "--id=a");
       Instant beforeWrite = clock.instant().plus(Duration.ofHours(1));
       clock.jump(Duration.ofDays(-365));

@@ -6,6 +6,7 @@ import io.kvorum.server.backup.repository.BackupManifest.LogChunk;
 import io.kvorum.server.backup.repository.BackupManifest.Previous;
 import io.kvorum.server.backup.repository.BackupManifest.Span;
 import io.kvorum.server.backup.repository.BackupManifest.Type;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -57,6 +58,16 @@ public record Chain(List<PublishedBackup> backups) {
   /** The log of the whole chain, in order. */
   public List<LogChunk> log() {
     return backups.stream().flatMap(backup -> backup.manifest().log().stream()).toList();
+  }
+
+  /** Returns whether the first time is later by more than clocks usually differ. */
+  public static boolean isClearlyAfter(Instant time, Instant other) {
+    return time.isAfter(other.plusSeconds(60));
+  }
+
+  /** Returns the full backup's last index if it has rejected the future times in its log, or else 0. Those entries precede every time that the chain covers. */
+  public long misdatedIndex() {
+    return from().fromTime().equals(from().toTime()) && full().manifest().log().stream().anyMatch(chunk -> isClearlyAfter(chunk.lastTime(), from().toTime())) ? from().toIndex() : 0;
   }
 
   /** The first state that can be had: what the segments hold. */

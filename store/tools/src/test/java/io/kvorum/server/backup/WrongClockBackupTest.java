@@ -1,0 +1,139 @@
+package io.kvorum.server.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonObject;
+import io.kvorum.server.backup.AgeingCluster.Node;
+import io.kvorum.server.base.Await;
+import io.kvorum.server.duty.FastClock;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Restores to a time after a backup whose member and command shared a wrong clock. */
+@Tag("integration")
+class WrongClockBackupTest {
+  private static final Duration YEAR = Duration.ofDays(365);
+  private final FastClock clock = new FastClock();
+  @TempDir private Path temp;
+  private BackupWorld world;
+  private AgeingCluster cluster;
+  private Node node;
+  private int restores;
+
+  /** A revision, and a time at which it was the newest. */
+  private record Write(long revision, Instant time) {}
+
+  @BeforeEach
+  void start() throws Exception {
+    world = new BackupWorld(temp.resolve("repository"));
+    world.clock = clock;
+    cluster = new AgeingCluster(temp, clock, 1);
+    cluster.start();
+    node = cluster.nodes.getFirst();
+    write();
+    backup("first", "full");
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  private Write write() throws InterruptedException {
+    clock.jump(Duration.ofHours(1));
+    Await.accepted(60, () -> BackupWorld.put(node.channel, "k", 10));
+    clock.jump(Duration.ofHours(1));
+    return new Write(node.describe().getHeader().getRevision(), clock.instant().minusSeconds(600));
+  }
+
+  private void checkpoint() throws Exception {
+    node.stop();
+    cluster.startStopped();
+  }
+
+  private JsonObject backup(String id, String type) {
+    return world.run(0, "backup", "--endpoints=" + node.url, "--id=" + id, "--type=" + type);
+  }
+
+  private JsonObject restore(int code, Instant time) {
+    return world.run(
+        code, "restore", "--time=" + time, "--data-dir=" + temp.resolve("r" + restores++));
+  }
+
+  private void assertRestores(Write write) {
+    assertThat(restore(0, write.time).get("restoredRevision").getAsLong())
+        .isEqualTo(write.revision);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"full, true", "delta, false"})
+  void theBackupsAfterAClockThatWasAheadHaveTheRightTimes(String type, boolean checkpoint)
+      throws Exception {
+    Write before = write();
+    write();
+    backup("before", "delta");
+    clock.jump(YEAR);
+    Write misdated = write();
+    if (checkpoint) {
+      checkpoint();
+    }
+    backup("ahead", type);
+    clock.jump(YEAR.negated());
+    backup("corrected", "delta");
+    Write after = write();
+    write();
+    JsonObject last = backup("last", "delta");
+
+    assertRestores(after);
+    assertRestores(before);
+    restore(2, misdated.time.minus(YEAR));
+    restore(2, write().time);
+    assertThat(last.get("type").getAsString()).isEqualTo("delta");
+    assertThat(Instant.parse(last.get("toTime").getAsString())).isBefore(clock.instant());
+  }
+
+  @Test
+  void aDeltaUnderAClockThatIsBehindLosesNoTime() throws Exception {
+    write();
+    backup("second", "delta");
+    Write before = write();
+    clock.jump(YEAR.negated());
+    backup("behind", "delta");
+    clock.jump(YEAR);
+    Write after = write();
+    backup("last", "delta");
+    assertRestores(before);
+    assertRestores(after);
+  }
+
+  @Test
+  void aFullBackupUnderAClockThatWasBehindClaimsNoEarlierTimes() throws Exception {
+    Write covered = write();
+    backup("second", "full");
+    Write inHole = write();
+    clock.jump(YEAR.negated());
+    write();
+    checkpoint();
+    backup("behind", "full");
+    clock.jump(YEAR);
+    Write after = write();
+    backup("last", "delta");
+
+    assertThat(restore(2, inHole.time).get("message").getAsString())
+        .contains("revisions 3 to 3 or 5 to 5 with");
+    assertRestores(covered);
+    assertRestores(after);
+    world.run(0, "backup", "delete", "--id=first");
+    world.run(0, "backup", "delete", "--id=second");
+    restore(1, covered.time);
+    restore(2, inHole.time);
+  }
+}
