@@ -18,7 +18,6 @@ import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.EventReason;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -147,18 +146,12 @@ final class BackupRun {
     }
     Optional<KvorumBackup> other = seen.backups().stream()
         .filter(one -> one.getSpec().clusterRef().equals(seen.backup().getSpec().clusterRef()) && !one.getMetadata().getName().equals(pass.name))
-        .filter(one -> Turns.isRunning(one, at) || (Turns.isQueued(one, at) && older(one)))
+        .filter(one -> Turns.isRunning(one, at) || (Turns.isQueued(one, at) && pass.isYoungerThan(one)))
         .findFirst();
     if (other.isPresent()) {
       return Optional.of("KvorumBackup " + other.get().getMetadata().getName() + " must finish first");
     }
     return Sources.choose(seen.cluster().get()).isPresent() ? Optional.empty() : Optional.of("no member is available to read from");
-  }
-
-  private boolean older(KvorumBackup other) {
-    Comparator<KvorumBackup> order =
-        Comparator.comparing((KvorumBackup one) -> one.getMetadata().getCreationTimestamp()).thenComparing(one -> one.getMetadata().getName());
-    return order.compare(other, seen.backup()) < 0;
   }
 
   private static Optional<Destination> destination(KvorumBackupSpec spec, Optional<BackupSpec> own) {

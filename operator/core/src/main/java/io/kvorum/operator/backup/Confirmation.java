@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -141,8 +142,11 @@ final class Confirmation {
     if (!pass.status.job().isEmpty()) {
       pass.ended(Kind.LIST).ifPresent(this::ended);
     } else if (pass.rested()) {
-      pass.requeue = WAITING;
-      if (pass.seen.cluster().isPresent() && siblings().stream().noneMatch(this::goesFirst)) {
+      // The cache may lack the Jobs of others, so the order must not depend on them.
+      boolean young = pass.since(creation()).compareTo(BackupRun.SEEN_BY_ALL) < 0;
+      pass.requeue = young ? BackupRun.SEEN_BY_ALL : WAITING;
+      var rivals = siblings(one -> isOpen(one.known()) || isUnchecked(one, pass.at));
+      if (!young && pass.seen.cluster().isPresent() && rivals.stream().noneMatch(this::goesFirst)) {
         pass.start(Kind.LIST);
       }
     }
@@ -162,12 +166,12 @@ final class Confirmation {
   }
 
   /** Returns the other backups that the same listing can confirm. */
-  private List<KvorumBackup> siblings() {
+  private List<KvorumBackup> siblings(Predicate<KvorumBackup> open) {
     String cluster = pass.seen.backup().getSpec().clusterRef();
     return pass.seen.backups().stream()
         .filter(one -> !one.getMetadata().getName().equals(pass.name) && !one.isMarkedForDeletion())
         .filter(one -> one.getSpec().clusterRef().equals(cluster))
-        .filter(one -> isOpen(one.known()) && one.known().phase().isFinal())
+        .filter(one -> open.test(one) && one.known().phase().isFinal())
         .filter(one -> pass.status.destination().equals(one.known().destination()))
         .filter(
             one ->
@@ -177,8 +181,7 @@ final class Confirmation {
 
   private boolean goesFirst(KvorumBackup sibling) {
     boolean due = Api.time(sibling.known().retryAfter()).filter(pass.at::isBefore).isEmpty();
-    return !sibling.known().job().isEmpty()
-        || (due && sibling.getMetadata().getName().compareTo(pass.name) < 0);
+    return !sibling.known().job().isEmpty() || (due && pass.isYoungerThan(sibling));
   }
 
   private void ended(JobState job) {
@@ -199,7 +202,7 @@ final class Confirmation {
       pass.event(EventReason.BACKUP_FAILED, pass.status.reason() + ": " + pass.status.message());
     }
     List<BackupAction.WriteStatuses.Update> updates = new ArrayList<>();
-    for (KvorumBackup sibling : siblings()) {
+    for (KvorumBackup sibling : siblings(one -> isOpen(one.known()))) {
       // The Job may not have been asked for this delta, which then gets a listing of its own.
       boolean omitted =
           listing.filter(RepositoryListing::omitsDeltas).isPresent()

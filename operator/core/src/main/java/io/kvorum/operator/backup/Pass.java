@@ -23,6 +23,7 @@ import io.kvorum.operator.event.TransitionTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -294,6 +295,12 @@ final class Pass {
   /** A KvorumBackup of this name can have this {@link #id}. */
   static boolean isIdOf(String name, String id) {
     return id.matches(Pattern.quote(name) + "-[0-9a-f]{8}(-full)?");
+  }
+
+  boolean isYoungerThan(KvorumBackup other) {
+    Comparator<KvorumBackup> order =
+        Comparator.comparing((KvorumBackup one) -> one.getMetadata().getCreationTimestamp()).thenComparing(one -> one.getMetadata().getName());
+    return order.compare(other, seen.backup()) < 0;
   }
 
   String artefactId() {

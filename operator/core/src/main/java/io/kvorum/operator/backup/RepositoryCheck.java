@@ -26,6 +26,8 @@ import java.util.Optional;
  * <p>The condition RepositoryChecked records the answer, so a crash repeats at most the Job.
  */
 final class RepositoryCheck {
+  private static final int LISTINGS_MAX = 8;
+
   private final Pass pass;
   private final BackupRun run;
   private final BackupOwnership ownership;
@@ -56,10 +58,21 @@ final class RepositoryCheck {
     pass.status.destination(destination).encryptionKeySecretRef(key);
     if (!pass.status.job().isEmpty()) {
       pass.ended(Kind.LIST).ifPresent(this::ended);
+    } else if (pass.status.attempts() == 0 && isCrowded()) {
+      pass.status.message("waiting: older backups must list the repository first");
+      pass.heartbeat();
     } else if (pass.rested()) {
       pass.start(Kind.LIST);
     }
     return false;
+  }
+
+  /** Without a cluster id, the older backups wait for the cluster, which may wait for this one. */
+  private boolean isCrowded() {
+    var older = pass.seen.ofCluster().stream().filter(pass::isYoungerThan);
+    return isNamedByUser()
+        && !ownership.clusterId().isEmpty()
+        && older.filter(one -> Turns.isQueued(one, pass.at)).count() >= LISTINGS_MAX;
   }
 
   private boolean isNeeded(Destination destination) {

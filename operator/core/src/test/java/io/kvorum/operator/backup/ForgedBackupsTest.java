@@ -102,6 +102,7 @@ class ForgedBackupsTest {
   }
 
   private void reconcile() {
+    world.later(BackupRun.SEEN_BY_ALL);
     for (int round = 0; round < 3; round++) {
       List.copyOf(world.backups.keySet()).forEach(world::pass);
     }
@@ -143,7 +144,7 @@ class ForgedBackupsTest {
     assertThat(world.passSchedule("nightly", false).status().lastVerifiedBackup())
         .isEqualTo(REAL.getFirst());
     assertThat(world.status("forged-0").phase())
-        .isEqualTo(daysAhead == 0 ? Phase.FAILED : Phase.PENDING);
+        .isEqualTo(daysAhead == 0 ? Phase.FAILED : Phase.RUNNING);
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.kvorum.operator.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
+import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
@@ -12,10 +13,13 @@ import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.model.Specs;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -530,5 +534,49 @@ class RecreatedObjectsTest {
                 ""));
     assertThat(world.pass("x").status().message()).isEqualTo("why");
     assertThat(world.jobs.get("x")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void restoredBackupsStartOneListingAlthoughNoneSeesTheJobOfAnother(boolean withStatus) {
+    List<KvorumBackup> arriving = new ArrayList<>();
+    for (int i = 39; i >= 10; i--) {
+      take("b" + i, NIGHTLY, "");
+      arriving.add(world.backups.get("b" + i));
+    }
+    world.backups.clear();
+    Set<String> listing = new HashSet<>();
+    for (KvorumBackup backup : arriving) {
+      String name = backup.getMetadata().getName();
+      KvorumBackupStatus status = backup.known();
+      world.backups.put(name, backup);
+      restore(name)
+          .getMetadata()
+          .setCreationTimestamp(Api.time(world.later(Duration.ofMillis(200)).now));
+      backup.setStatus(withStatus ? status : world.pass(name).status());
+      world.backups.keySet().stream().filter(this::wouldStartAJob).forEach(listing::add);
+    }
+    assertThat(listing).hasSize(1);
+  }
+
+  @Test
+  void backupsThatAreAppliedAgainListTheRepositoryEightAtATime() {
+    for (int i = 10; i < 40; i++) {
+      create("b" + i, DELETE);
+    }
+    repositoryHolds(
+        world.backups.keySet().stream().map(name -> name + "-0000abcd c1").toArray(String[]::new));
+    for (int expected : List.of(8, 8, 8, 6, 0)) {
+      world.later(Duration.ofSeconds(15));
+      List<String> listing = world.backups.keySet().stream().filter(this::wouldStartAJob).toList();
+      assertThat(listing).hasSize(expected);
+      List.copyOf(world.backups.keySet()).reversed().forEach(world::pass);
+    }
+    assertThat(world.backups.values()).allMatch(Chains::usable);
+  }
+
+  private boolean wouldStartAJob(String name) {
+    return new BackupPlanner().plan(world.observe(name)).action().orElse(null)
+        instanceof BackupAction.CreateJob;
   }
 }
