@@ -9,10 +9,13 @@ import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.desired.BackupStorage;
 import io.kvorum.operator.desired.SeedRestore;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Addresses of repositories and of what is in them, as users read and write them. */
 public final class Places {
@@ -154,6 +157,29 @@ public final class Places {
     BackupStorage storage = new BackupStorage(status.destination(), status.encryptionKeySecretRef());
     return new Found(Optional.of(new SeedRestore(
         storage, search ? "" : status.artefact().id(), revision, time, revisionBump, markCompacted, SeedRestore.Format.BACKUP, search ? status.artefact().clusterID() : "")), "");
+  }
+
+  /** Returns why the restore may not find its revision. Only the repository knows for sure, so this is for restores that stop a cluster first. */
+  public static Optional<String> uncovered(String name, SeedRestore restore, List<KvorumBackup> backups) {
+    Chains chains = new Chains(backups);
+    KvorumBackup named = DeltaIndex.find(name, backups).orElseThrow();
+    long revision = restore.revision().orElse(Chains.revision(named));
+    List<KvorumBackup> read = restore.id().isEmpty() ? chains.sameData(named)
+        : Stream.iterate(Optional.of(named), Optional::isPresent, link -> link.flatMap(chains::previous)).limit(backups.size() + 1L).map(Optional::get).toList().reversed();
+    Instant closable = Instant.MIN;
+    for (KvorumBackup one : read) {
+      KvorumBackupStatus.Artefact stored = one.known().artefact();
+      RecordedDeltas deltas = RecordedDeltas.of(one);
+      boolean delta = !stored.previous().isEmpty();
+      // A closing delta has no object. After a longer pause, a chain between the two may have been deleted.
+      boolean closed = Provenance.restorablePoint(one).isBefore(closable) && one.known().condition(KvorumBackupStatus.CONTIGUOUS).isEmpty() && !stored.version().matches("0[.][1-6][.].*");
+      boolean reaches = revision <= Math.max(stored.toRevision(), deltas.revision());
+      if (reaches && (revision >= stored.fromRevision() || closed || (delta && chains.previous(one).isEmpty()))) {
+        return Optional.empty();
+      }
+      closable = reaches || (!delta && deltas.count() == 0) ? Instant.MIN : (deltas.count() > 0 ? Instant.parse(deltas.until()) : Provenance.restorablePoint(one)).plus(Duration.ofHours(1));
+    }
+    return Optional.of("no backup that KvorumBackup " + name + " leads to is known to contain revision " + revision + "; choose another backup or revision, or try a restore into a new cluster");
   }
 
   private static Optional<Destination> place(String scheme, String bucket, String path, Optional<Destination> how) {

@@ -542,4 +542,21 @@ class BackupRungsTest {
     scene.backup("a", ended("Verified", Duration.ofHours(3), 10));
     assertThat(StatusWriter.status(scene.observe(), scene.plan()).backup()).isEqualTo(scene.written().backup());
   }
+
+  /** The chain of a has the revisions 10 to 30, and ends three hours ago. b has 40 to 50. */
+  @ParameterizedTest
+  @CsvSource({
+    "30, true, 0.7.0, 175, true", "40, true, 0.7.0, 175, true", "35, false, 0.7.0, 175, true", "35, true, 0.7.0, 175, false", "35, false, 0.6.0, 175, false",
+    "35, false, 0.7.0, 5, false", "9, false, 0.7.0, 175, false"})
+  void aRestoreInPlaceToARevisionInAHoleStopsNoMember(long revision, boolean hole, String version, int minutesAgo, boolean begins) {
+    Scene scene = scene(3);
+    Map<String, Object> first = ended("Completed", Duration.ofHours(3), 20);
+    scene.backup("a", with(first, "artefact", Map.of("id", "a", "fromRevision", 10, "toRevision", 20, "clusterID", "1"))).getMetadata().setAnnotations(
+        Map.of("kvorum.io/deltas", "{\"base\":\"a\",\"count\":1,\"revision\":30,\"links\":[],\"until\":\"" + first.get("completedAt") + "\"}"));
+    Map<String, Object> second =
+        with(ended("Completed", Duration.ofMinutes(minutesAgo), 50), "artefact", Map.of("id", "b", "fromRevision", 40, "toRevision", 50, "clusterID", "1", "version", version));
+    scene.backup("b", hole ? with(second, "conditions", List.of(Map.of("type", "Contiguous", "status", "False", "reason", "DeltaGap"))) : second);
+    Plan plan = operate(scene, Map.of("clusterRef", "c", "restoreInPlace", Map.of("backupRef", "b", "revision", revision, "acknowledgeDataLoss", true)));
+    assertThat(plan.action().filter(Action.DeletePod.class::isInstance).isPresent()).isEqualTo(begins);
+  }
 }

@@ -57,7 +57,8 @@ public final class RestoreInPlace implements Procedure {
   /** Why it cannot be done; empty when it can. */
   public static Optional<String> refusal(Situation situation, KvorumOperationSpec.RestoreInPlace wish) {
     Places.Found found = find(situation, wish, 0);
-    return found.restore().isPresent() ? BackupFacts.restoreRefusal(situation, wish.backupRef()) : Optional.of(found.problem());
+    Optional<String> uncovered = found.restore().flatMap(restore -> Places.uncovered(wish.backupRef(), restore, situation.observation().backups().all()));
+    return found.restore().isPresent() ? BackupFacts.restoreRefusal(situation, wish.backupRef()).or(() -> uncovered) : Optional.of(found.problem());
   }
 
   /** Begins; the caller has asked {@link #refusal}. */
