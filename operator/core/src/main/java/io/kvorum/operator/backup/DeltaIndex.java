@@ -6,6 +6,7 @@ import io.kvorum.operator.crd.KvorumBackupSpec.Type;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
 import io.kvorum.operator.crd.KvorumResource;
+import io.kvorum.operator.desired.Names;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -19,11 +20,14 @@ import java.util.regex.Pattern;
 
 /**
  * Maps the names of {@link RecordedDeltas} to their ids, which the images of all releases can
- * restore. An entry is the end of an id, and the last revision. The operator's cache omits it.
+ * restore. An entry is an id, without the prefix of continuous deltas, and the last revision. The
+ * operator's cache omits it.
  */
 public final class DeltaIndex {
   public static final String ANNOTATION = Api.GROUP + "/delta-index";
-  static final Pattern ENTRY = Pattern.compile("([0-9]{12}-[0-9a-z]{1,8}):([0-9]{1,18})");
+  static final Pattern ENTRY =
+      Pattern.compile(
+          "((?:[0-9]{12}|(?<schedule>[^ :]{1,63})-[0-9]{10})-[0-9a-z]{1,8}):([0-9]{1,18})");
 
   private DeltaIndex() {}
 
@@ -45,10 +49,15 @@ public final class DeltaIndex {
 
   /** Returns nothing unless the operator has chosen the backup's name. */
   static Optional<MatchResult> entry(KvorumBackup delta) {
-    String prefix = Continuous.prefix(delta);
+    String prefix = Retention.continuous(delta) ? Continuous.prefix(delta) : "";
     String text = delta.known().artefact().id() + ":" + Chains.revision(delta);
     Matcher entry = ENTRY.matcher(text.startsWith(prefix) ? text.substring(prefix.length()) : "");
-    return entry.matches() ? Optional.of(entry) : Optional.empty();
+    boolean named = entry.matches() && Retention.schedule(delta).equals(schedule(entry));
+    return named ? Optional.of(entry) : Optional.empty();
+  }
+
+  private static String schedule(MatchResult entry) {
+    return Api.orEmpty(entry.group("schedule"));
   }
 
   private static Map<String, MatchResult> entries(KvorumBackup base) {
@@ -56,7 +65,9 @@ public final class DeltaIndex {
     if (RecordedDeltas.of(base).count() > 0) {
       String text = base.getMetadata().getAnnotations().getOrDefault(ANNOTATION, "");
       String prefix = Continuous.prefix(base);
-      ENTRY.matcher(text).results().forEach(entry -> byId.put(prefix + entry.group(1), entry));
+      for (MatchResult entry : ENTRY.matcher(text).results().toList()) {
+        byId.put((schedule(entry).isEmpty() ? prefix : "") + entry.group(1), entry);
+      }
     }
     return byId;
   }
@@ -75,7 +86,7 @@ public final class DeltaIndex {
         for (var entry : entries(base).entrySet()) {
           String id = entry.getKey();
           if (id.substring(0, id.lastIndexOf('-')).equals(name)) {
-            found.add(describe(base, name, id, Long.parseLong(entry.getValue().group(2))));
+            found.add(describe(base, name, id, entry.getValue()));
           }
         }
       }
@@ -84,7 +95,8 @@ public final class DeltaIndex {
     return found.stream().max(Comparator.comparingLong(Chains::revision));
   }
 
-  private static KvorumBackup describe(KvorumBackup base, String name, String id, long revision) {
+  private static KvorumBackup describe(
+      KvorumBackup base, String name, String id, MatchResult entry) {
     KvorumBackupStatus.Artefact from = base.known().artefact();
     String uri = Places.uri(base.known().destination(), id);
     long bytes = from.sizeBytes() + RecordedDeltas.of(base).bytes();
@@ -96,7 +108,7 @@ public final class DeltaIndex {
             0L,
             "",
             from.toRevision(),
-            revision,
+            Long.parseLong(entry.group(3)),
             from.clusterID(),
             from.version(),
             null,
@@ -107,6 +119,9 @@ public final class DeltaIndex {
     var status = KvorumBackupStatusBuilder.builder(base.known()).type(Type.DELTA);
     KvorumBackup delta = KvorumResource.withStatus(base, status.artefact(artefact).build());
     delta.setMetadata(base.getMetadata().edit().withName(name).withAnnotations(Map.of()).build());
+    String run = schedule(entry);
+    var label = run.isEmpty() ? Map.of(Names.CONTINUOUS, "true") : Map.of(Names.SCHEDULE, run);
+    delta.getMetadata().setLabels(label);
     return delta;
   }
 }

@@ -2,14 +2,17 @@ package io.kvorum.operator.backup;
 
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec.DeletionPolicy;
+import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.observe.Unsupported;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Optional;
@@ -17,7 +20,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Chooses the continuous deltas that give up their KvorumBackups. No stored data changes.
+ * Chooses the continuous and scheduled deltas that give up their KvorumBackups. No stored data
+ * changes.
  *
  * <ol>
  *   <li>They are recorded on the nearest backup before them that keeps its object, usually the full
@@ -33,6 +37,9 @@ public final class DeltaReduction {
   /** Bounds both the deltas of one pass, and those of a record that still takes more. */
   private static final int DELTAS_MAX = 2 * RunType.LONGEST;
 
+  /** So many deltas wait for a run that still needs its object, before they are recorded on it. */
+  private static final int WAITING_MAX = 32;
+
   private DeltaReduction() {}
 
   /** Returns what is left to do for the backups of one cluster, the oldest chain first. */
@@ -42,6 +49,16 @@ public final class DeltaReduction {
     old.removeIf(delta -> chains.previous(delta).filter(base -> canRecord(base, delta)).isEmpty());
     // Otherwise a second object of the chain would get a record, and stay.
     old.removeIf(chains.inChain(Confirmation::awaitsListing));
+    // Retention and a schedule's status need its newest run with each result of verification.
+    Set<List<?>> seen = new HashSet<>();
+    for (KvorumBackup run : chains.all().reversed()) {
+      var verdict = run.known().condition(KvorumBackupStatus.VERIFIED).map(Condition::reason);
+      var kind = List.of(Retention.schedule(run), run.known().artefact().clusterID(), verdict);
+      if (seen.add(kind) && !Retention.continuous(run) && old.remove(run)) {
+        var later = chains.descendants(chains.dependents(run), old::contains);
+        later.stream().filter(_ -> later.size() <= WAITING_MAX).forEach(old::remove);
+      }
+    }
     List<BackupAction.RecordDeltas> steps = new ArrayList<>();
     for (KvorumBackup base : chains.all()) {
       if (!old.contains(base) && chains.dependents(base).stream().anyMatch(old::contains)) {
@@ -52,12 +69,12 @@ public final class DeltaReduction {
     return steps;
   }
 
-  /** Returns whether the object has nothing that the record of a continuous delta would lose. */
+  /** Returns whether the object has nothing that the record of a delta would lose. */
   public static boolean isPlain(KvorumBackup backup) {
     Set<String> annotations = backup.getMetadata().getAnnotations().keySet();
-    return Retention.continuous(backup)
-        && isPruned(backup)
-        && backup.known().phase() == Phase.COMPLETED
+    return isPruned(backup)
+        && backup.known().phase().isFinal()
+        && (backup.known().phase() == Phase.COMPLETED || !Retention.continuous(backup))
         && !backup.known().artefact().previous().isEmpty()
         && DeltaIndex.entry(backup).isPresent()
         && backup.getFinalizers().stream().allMatch(Api.FINALIZER::equals)

@@ -39,7 +39,11 @@ public final class JobScope {
     return switch (kind) {
       // Otherwise the command looks for deltas, which a schedule or a user can take too.
       case BACKUP -> seen.takesDeltas() ? Map.of("KVORUM_BACKUP_CLOSE_CHAIN", "true") : Map.of();
-      case DELETE -> Map.of("KVORUM_BACKUP_CASCADE_PREFIX", Continuous.prefix(seen.backup()));
+      case DELETE -> {
+        var schedules = RecordedDeltas.of(seen.backup()).runs().keySet().stream().sorted();
+        String prefixes = schedules.reduce(Continuous.prefix(seen.backup()), "%s,%s-"::formatted);
+        yield Map.of("KVORUM_BACKUP_CASCADE_PREFIX", prefixes);
+      }
       case VERIFY -> Map.of();
       case LIST -> {
         List<String> names =

@@ -5,7 +5,9 @@ import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumBackup;
 import java.time.Instant;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Sums up the deltas that build on a backup and no longer have a KvorumBackup. It is an annotation,
@@ -15,8 +17,9 @@ import java.util.List;
  * @param first the lowest name
  * @param last the highest name
  * @param revision the highest revision
- * @param until when the newest delta finished
+ * @param until when the newest delta was taken
  * @param links the ids of the deltas on which other KvorumBackups build
+ * @param runs how many of the deltas each schedule has taken
  */
 public record RecordedDeltas(
     String base,
@@ -26,16 +29,18 @@ public record RecordedDeltas(
     String last,
     long revision,
     String until,
-    List<String> links) {
+    List<String> links,
+    Map<String, Integer> runs) {
   public static final String ANNOTATION = Api.GROUP + "/deltas";
   private static final RecordedDeltas NONE =
-      new RecordedDeltas("", 0, 0, "~", "", 0, Api.time(Instant.EPOCH), List.of());
+      new RecordedDeltas("", 0, 0, "~", "", 0, Api.time(Instant.EPOCH), List.of(), Map.of());
 
   public RecordedDeltas {
     first = Api.orEmpty(first);
     last = Api.orEmpty(last);
     Instant.parse(until); // Throws if the timestamp is invalid.
     links = List.copyOf(links);
+    runs = runs == null ? Map.of() : Map.copyOf(runs);
   }
 
   /** Returns a count of 0 if the annotation is absent, garbled or another backup's. */
@@ -59,6 +64,13 @@ public record RecordedDeltas(
 
   RecordedDeltas plus(KvorumBackup delta) {
     String name = delta.getMetadata().getName();
+    // A wrong clock cannot move the API server's time, and the next backup dates the chain's end.
+    boolean own = Retention.continuous(delta) && !Provenance.isAdopted(delta.known());
+    Instant dated = own ? Provenance.created(delta) : Provenance.finished(delta);
+    Map<String, Integer> more = new HashMap<>(runs);
+    if (!Retention.continuous(delta)) {
+      more.merge(Retention.schedule(delta), 1, Integer::sum);
+    }
     return new RecordedDeltas(
         base,
         count + 1,
@@ -66,12 +78,14 @@ public record RecordedDeltas(
         Collections.min(List.of(first, name)),
         Collections.max(List.of(last, name)),
         Math.max(revision, Chains.revision(delta)),
-        Api.time(Collections.max(List.of(Instant.parse(until), Provenance.finished(delta)))),
-        links);
+        Api.time(Collections.max(List.of(Instant.parse(until), dated))),
+        links,
+        more);
   }
 
   String toJson(String baseId, List<String> linked) {
-    var whole = new RecordedDeltas(baseId, count, bytes, first, last, revision, until, linked);
+    var whole =
+        new RecordedDeltas(baseId, count, bytes, first, last, revision, until, linked, runs);
     return StoredStatus.JSON.valueToTree(whole).toString();
   }
 }

@@ -145,7 +145,8 @@ public final class Retention {
     }
     // Runs of a schedule that is gone are the user's from then on.
     backups.stream().filter(backup -> !continuous(backup) && !known.contains(schedule(backup))).forEach(backup -> kept.add(name(backup)));
-    Optional<KvorumBackup> oldest = backups.stream().filter(backup -> known.contains(schedule(backup)) && kept.contains(name(backup))).findFirst();
+    Optional<KvorumBackup> oldest = backups.stream().filter(backup -> kept.contains(name(backup)) && (known.contains(schedule(backup)) || continuous(backup))).findFirst();
+    backups.stream().filter(backup -> !known.containsAll(RecordedDeltas.of(backup).runs().keySet())).forEach(backup -> kept.add(name(backup)));
     // So are the deltas between them: deleting a schedule deletes no stored data.
     List<KvorumBackup> left = backups.stream().filter(backup -> !schedule(backup).isEmpty() && !known.contains(schedule(backup)) && backup.known().usable()).toList();
     if (!left.isEmpty()) {
@@ -162,7 +163,7 @@ public final class Retention {
         RecordedDeltas deltas = RecordedDeltas.of(backup);
         // The next backup has closed the chain with a delta that has no object.
         Instant closed = Provenance.finished(stored.get(Math.min(i + 1, stored.size() - 1)));
-        if ((continuous(backup) || deltas.count() > 0) && (closed.isAfter(since) || Instant.parse(deltas.until()).isAfter(since))) {
+        if ((continuous(backup) || deltas.count() > deltas.runs().values().stream().mapToInt(runs -> runs).sum()) && (closed.isAfter(since) || Instant.parse(deltas.until()).isAfter(since))) {
           kept.add(name(backup));
         }
       }
@@ -178,7 +179,7 @@ public final class Retention {
     }
     // Who deletes a backup by hand means what is built on it as well, unless a rule wants that.
     backups.stream().filter(chains.inChain(link -> Removal.deletesData(link.known(), Condition.Status.TRUE)))
-        .filter(backup -> continuous(backup) || backup.getMetadata().getDeletionTimestamp() != null)
+        .filter(backup -> (continuous(backup) && RecordedDeltas.of(backup).runs().isEmpty()) || backup.getMetadata().getDeletionTimestamp() != null)
         .forEach(backup -> kept.remove(name(backup)));
     return kept;
   }
@@ -189,6 +190,13 @@ public final class Retention {
         backups.stream().filter(backup -> Chains.usable(backup) && prunable.test(backup) && schedule(backup).equals(schedule.getMetadata().getName())).toList();
     List<KvorumBackup> kept = new ArrayList<>(rules.last(runs));
     RetentionPolicy policy = rules.policy();
+    List<KvorumBackup> stored = backups.stream().filter(prunable.and(Chains::usable)).toList();
+    List<KvorumBackup> bases = stored.stream().filter(backup -> RecordedDeltas.of(backup).runs().containsKey(schedule.getMetadata().getName())).toList();
+    if (!bases.isEmpty()) {
+      kept.addAll(bases);
+      kept.removeIf(Chains.among(rules.displaced(stored, provenTime)));
+      bases.stream().filter(base -> policy.coversAge(Instant.parse(RecordedDeltas.of(base).until()), provenTime)).forEach(kept::add);
+    }
     runs.stream().filter(run -> policy.coversAge(Provenance.finished(run), provenTime)).forEach(kept::add);
     return kept;
   }

@@ -90,6 +90,34 @@ final class ScheduledRuns {
     return kept;
   }
 
+  /**
+   * Returns the backups whose own and recorded runs are all beyond {@code keepLast}: so many runs
+   * are newer, and so many scheduled times have passed.
+   */
+  List<KvorumBackup> displaced(List<KvorumBackup> oldestFirst, Instant now) {
+    Instant start = now;
+    try {
+      Cron cron = Cron.parse(spec.schedule(), spec.timeZone());
+      for (int i = 0; i < keepLast(); i++) {
+        start = cron.last(start.minusSeconds(1)).orElse(Instant.EPOCH);
+      }
+    } catch (IllegalArgumentException invalid) {
+      return List.of();
+    }
+    List<KvorumBackup> displaced = new ArrayList<>();
+    long newer = 0;
+    for (KvorumBackup one : oldestFirst.reversed()) {
+      RecordedDeltas deltas = RecordedDeltas.of(one);
+      int recorded = deltas.runs().getOrDefault(name, 0);
+      Instant end = recorded > 0 ? Instant.parse(deltas.until()) : taken(one);
+      if (newer >= keepLast() && end.isBefore(start)) {
+        displaced.add(one);
+      }
+      newer += (isInPlace(one) ? 1 : 0) + (Place.of(one).equals(place) ? recorded : 0);
+    }
+    return displaced;
+  }
+
   private static Instant taken(KvorumBackup run) {
     return Provenance.plausible(run, Provenance.restorablePoint(run));
   }

@@ -7,17 +7,20 @@ import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec;
 import io.kvorum.operator.crd.KvorumBackupSpec.DeletionPolicy;
 import io.kvorum.operator.crd.KvorumBackupSpec.Type;
+import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
 import io.kvorum.operator.desired.BackupJob.Kind;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.SeedRestore;
 import io.kvorum.operator.observe.RestoreSources;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Chains whose older deltas have no KvorumBackups. */
@@ -211,5 +214,101 @@ final class DeltaReductionTest {
     KvorumBackup newest = run("b");
     assertThat(new Chains(all()).newest(newest.known().destination(), "", World.ID))
         .containsExactly(newest);
+  }
+
+  /** Runs a schedule of deltas, and its retention. Every twentieth run begins a chain. */
+  private void scheduledDeltas(int count, Map<String, Object> retention, int verifyEvery) {
+    world.schedule(
+        "s",
+        Map.of(
+            "schedule",
+            "*/5 * * * *",
+            "template",
+            Map.of("type", "Delta"),
+            "retention",
+            retention,
+            "verify",
+            Map.of("every", verifyEvery)));
+    for (int i = 0; i < count; i++) {
+      world.now = World.START.plus(Duration.ofMinutes(5L * (i + 1)));
+      String name =
+          ((BackupAction.CreateBackup) world.passSchedule("s", false).action().orElseThrow())
+              .name();
+      boolean full = i % 20 == 0;
+      world.complete(name, full ? "full" : "delta", ++revision, full ? "" : tip);
+      tip = name;
+      ids.put(name, world.status(name).artefact().id());
+      world.jobs.clear();
+      reduce();
+      deletable().forEach(old -> world.backups.remove(old.getMetadata().getName()));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "keepLast, 30, 1, 40",
+    "keepLast, 31, 7, 20",
+    "keepFor, 145m, 7, 40",
+    "keepFor, 155m, 1, 20"
+  })
+  void scheduledDeltasLoseTheirObjectsAndKeepTheirRetention(
+      String rule, String limit, int verifyEvery, int pruned) {
+    scheduledDeltas(70, Map.of(rule, limit), verifyEvery);
+    assertThat(ids.keySet().stream().flatMap(name -> idOf(name).stream()))
+        .containsExactlyElementsOf(ids.values().stream().skip(pruned).toList());
+    assertThat(world.backups.size()).isEqualTo(4 - pruned / 20 + Math.max(3, verifyEvery));
+    assertThat(world.passSchedule("s", false).status().lastVerifiedBackup())
+        .isEqualTo(List.copyOf(ids.keySet()).get(70 - verifyEvery));
+    BackupObservation oldest = world.observe(world.backups.keySet().iterator().next());
+    assertThat(JobScope.cascades(oldest)).isTrue();
+    assertThat(JobScope.environment(Kind.DELETE, oldest)).containsValue("c-delta-,s-");
+  }
+
+  @Test
+  void aRecordedRunKeepsTheChainOfAnotherScheduleEvenIfItsOwnIsDeleted() {
+    world.schedule("s", Map.of("schedule", "* * * * *", "retention", Map.of("keepLast", 1)));
+    world.schedule("d", Map.of("schedule", "* * * * *", "retention", Map.of("keepLast", 5)));
+    for (String full : List.of("a", "b")) {
+      run(full);
+      for (int i = 0; i < 4; i++) {
+        take(
+            "d-260601000" + revision,
+            Type.DELTA,
+            DeletionPolicy.DELETE,
+            Map.of(Names.SCHEDULE, "d"));
+      }
+    }
+    reduce();
+    assertThat(deletable()).isEmpty();
+    world.schedules.remove("d");
+    assertThat(deletable()).isEmpty();
+    world.schedule("d", Map.of("schedule", "0 3 * * *", "retention", Map.of("keepLast", 4)));
+    assertThat(deletable()).as("runs of one period count as one").isEmpty();
+    world.schedule("d", Map.of("schedule", "* * * * *", "retention", Map.of("keepLast", 4)));
+    assertThat(deletable()).containsExactly(world.backups.get("a"));
+  }
+
+  @Test
+  void aDeltaUnderAClockThatWasAheadDoesNotDelayTheDeletionOfItsChain() {
+    world.schedule("s", Map.of("schedule", "* * * * *", "retention", Map.of("keepFor", "2d")));
+    KvorumBackup old = run("a");
+    Instant right = world.now;
+    world.later(Duration.ofHours(30));
+    deltas(1);
+    world.backups.get(tip).getMetadata().setCreationTimestamp(right.toString());
+    run("b").getMetadata().setCreationTimestamp(right.toString());
+    deltas(3);
+    reduce();
+    world
+        .backups
+        .get("b")
+        .setStatus(
+            KvorumBackupStatusBuilder.builder(world.status("b"))
+                .startedAt(right.toString())
+                .completedAt(right.toString())
+                .build());
+    world.now = right.plus(Duration.ofHours(49));
+    run("c");
+    assertThat(deletable()).containsExactly(old);
   }
 }

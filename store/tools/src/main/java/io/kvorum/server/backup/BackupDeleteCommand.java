@@ -67,7 +67,7 @@ public final class BackupDeleteCommand extends RepositoryCommand {
     if (!cascade || prefix == null) {
       return repository.delete(id, cascade, period);
     }
-    Stream<PublishedBackup> own = repository.backups().backups().stream().filter(backup -> backup.id().startsWith(prefix) || backup.isClosing());
+    Stream<PublishedBackup> own = repository.backups().backups().stream().filter(backup -> Stream.of(prefix.split(",")).anyMatch(backup.id()::startsWith) || backup.isClosing());
     return repository.deleteChain(id, own.map(PublishedBackup::id).collect(Collectors.toSet()), period);
   }
 

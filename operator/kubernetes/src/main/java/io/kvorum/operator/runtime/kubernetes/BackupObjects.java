@@ -82,7 +82,7 @@ public final class BackupObjects {
     String cluster = delta.getSpec().clusterRef();
     KvorumBackup object = new KvorumBackup();
     object.setMetadata(new ObjectMetaBuilder().withName(delta.getMetadata().getName()).withNamespace(delta.getMetadata().getNamespace())
-        .addToLabels(Names.CLUSTER, cluster).addToLabels(Names.CONTINUOUS, "true").build());
+        .addToLabels(Names.CLUSTER, cluster).addToLabels(delta.getMetadata().getLabels()).build());
     object.getMetadata().setAnnotations(Map.of(StoredStatus.ANNOTATION, StoredStatus.update(object, delta.known()).orElseThrow(), Names.VERIFY, request));
     object.setSpec(new KvorumBackupSpec(cluster, Type.DELTA, null, null, false, DeletionPolicy.RETAIN));
     return object;
