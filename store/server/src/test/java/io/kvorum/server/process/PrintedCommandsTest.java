@@ -5,8 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.protocol.etcdserverpb.AlarmRequest;
 import io.kvorum.protocol.etcdserverpb.AlarmType;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
+import io.kvorum.protocol.v1.StandbyGrpc;
+import io.kvorum.protocol.v1.StandbyStatus;
+import io.kvorum.protocol.v1.StandbyStatusRequest;
+import io.kvorum.server.base.Await;
+import io.kvorum.server.runtime.FixedAddressMembers;
+import io.kvorum.server.runtime.LoneMember;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,5 +49,40 @@ class PrintedCommandsTest {
       other.runPrinted(advice).output();
       meant.run("status").output();
     }
+  }
+
+  @Test
+  @Tag("integration")
+  void theAdviceOfADivergedStandbyAppliesOnlyToIt() throws Exception {
+    var address = new FixedAddressMembers();
+    var first = address.start(temp.resolve("first"));
+    String source = address.clientUrl;
+    try (LoneMember standby =
+        LoneMember.starting(temp.resolve("standby"), "--standby-of=" + source)) {
+      var shell = Map.of("ETCDCTL_ENDPOINTS", standby.url);
+      try (first) {
+        awaitState(standby, StandbyStatus.State.FOLLOWING);
+      }
+      try (var _ = address.start(temp.resolve("second"))) {
+        awaitState(standby, StandbyStatus.State.DIVERGED);
+        String advice = CommandRun.of(shell, "standby").output();
+        assertThat(advice).contains("add --accept-source");
+        String[] words =
+            advice.replaceFirst("(?s).*\n  kvorum (.*)\n", "$1 --accept-source").split(" ", -1);
+        assertThat(CommandRun.of(Map.of("ETCDCTL_ENDPOINTS", source), words).error(2))
+            .contains("another cluster or history");
+        CommandRun.of(shell, words).output();
+        awaitState(standby, StandbyStatus.State.FOLLOWING);
+      }
+    }
+  }
+
+  private static void awaitState(LoneMember standby, StandbyStatus.State state) throws Exception {
+    var calls = StandbyGrpc.newBlockingStub(standby.channel).withWaitForReady();
+    Await.until(
+        "the standby is " + state,
+        () ->
+            calls.status(StandbyStatusRequest.getDefaultInstance()).getStatus().getState()
+                == state);
   }
 }
