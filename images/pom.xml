@@ -40,8 +40,9 @@
     <operator>${project.build.directory}/operator/opt/kvorum</operator>
     <!-- NeverActAsServerClassMachine selects the serial collector unless the user chooses another, which UseSerialGC would forbid; TieredCompilation keeps the optimizing compiler. -->
     <jdk.options>-XX:+NeverActAsServerClassMachine -XX:+TieredCompilation</jdk.options>
-    <!-- The operator needs about 200 MiB beside its heap, and would need more with the optimizing compiler. Its caches live long. -->
-    <operator.options>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED ${jdk.options} -XX:+UseCompressedOops -XX:MaxRAMPercentage=55 -XX:NewRatio=6 -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseCompactObjectHeaders -XX:TrimNativeHeapInterval=5000 -XX:-UsePerfData -XX:+ExitOnOutOfMemoryError -Djava.util.logging.manager=org.jboss.logmanager.LogManager</operator.options>
+    <!-- The operator needs about 200 MiB beside its heap, and would need more with the optimizing compiler. Its caches live long.
+         Without NewSize, the young generation keeps about 4 MiB until a full collection, and garbage fills the old one. -->
+    <operator.options>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED ${jdk.options} -XX:+UseCompressedOops -XX:MaxRAMPercentage=55 -XX:NewRatio=6 -XX:NewSize=32m -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseCompactObjectHeaders -XX:TrimNativeHeapInterval=5000 -XX:-UsePerfData -XX:+ExitOnOutOfMemoryError -Djava.util.logging.manager=org.jboss.logmanager.LogManager</operator.options>
     <!-- jdk.compiler: Chronicle Map looks one up. jdk.jcmd: thread dumps and heap histograms of a running pod. -->
     <runtime.modules>java.instrument,java.logging,java.management,java.naming,java.net.http,java.security.jgss,java.security.sasl,java.sql,java.xml,jdk.compiler,jdk.crypto.ec,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.naming.dns,jdk.unsupported,jdk.zipfs</runtime.modules>
     <!-- Native debug information is excluded by its file name, because stripping it would need objcopy for each architecture. -->

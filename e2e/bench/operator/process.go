@@ -17,7 +17,7 @@ import (
 )
 
 // jvmOptions are those of the image, in a container with the chart's memory limit.
-const jvmOptions = "-XX:MaxRAM=512m -XX:MaxRAMPercentage=55 -XX:NewRatio=6 -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseCompactObjectHeaders -XX:TrimNativeHeapInterval=5000 -XX:+ExitOnOutOfMemoryError"
+const jvmOptions = "-XX:MaxRAM=512m -XX:MaxRAMPercentage=55 -XX:NewRatio=6 -XX:NewSize=32m -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseCompactObjectHeaders -XX:TrimNativeHeapInterval=5000 -XX:+ExitOnOutOfMemoryError"
 
 type process struct {
 	name, log string

@@ -21,7 +21,9 @@ final class ReconcileExecutor extends ThreadPoolExecutor {
   private final Duration warmUp;
 
   ReconcileExecutor(Duration warmUp) {
-    super(RUNNING_MAX, RUNNING_MAX, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>());
+    super(RUNNING_MAX, RUNNING_MAX, 1, TimeUnit.NANOSECONDS, new LinkedBlockingQueue<>());
+    // An idle thread would keep its stack and the buffers of the JSON parsers.
+    allowCoreThreadTimeOut(true);
     this.warmUp = warmUp;
     setThreadFactory(Thread.ofVirtual().factory());
     setRejectedExecutionHandler(new DiscardPolicy());

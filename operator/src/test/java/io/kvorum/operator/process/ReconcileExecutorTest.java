@@ -22,4 +22,12 @@ class ReconcileExecutorTest {
       executor.close();
     }
   }
+
+  @Test
+  void aThreadEndsWithItsReconcile() throws Exception {
+    try (ReconcileExecutor executor = new ReconcileExecutor(Duration.ZERO)) {
+      Thread used = executor.submit(Thread::currentThread).get(1, TimeUnit.MINUTES);
+      assertThat(used.join(Duration.ofSeconds(10))).isTrue();
+    }
+  }
 }
