@@ -43,14 +43,14 @@ public final class Continuous {
       return Optional.empty();
     }
     // The failure of somebody else's backup postpones nothing.
-    List<KvorumBackup> ended = backups.stream()
+    List<KvorumBackup> newest = backups.reversed().stream()
         .filter(backup -> spec.destination().equals(backup.known().destination()) && !backup.known().completedAt().isEmpty())
-        .filter(backup -> Provenance.counts(backup, at) && (backup.known().usable() || Retention.continuous(backup))).toList();
-    long failures = ended.reversed().stream().takeWhile(backup -> backup.known().phase() == Phase.FAILED && Retention.continuous(backup)).count();
+        .filter(backup -> Provenance.counts(backup, at) && (backup.known().usable() || Retention.continuous(backup))).limit(DOUBLINGS).toList();
+    long failures = newest.stream().takeWhile(backup -> backup.known().phase() == Phase.FAILED && Retention.continuous(backup)).count();
     Duration pause = spec.delta().every().compareTo(SHORTEST) < 0 ? SHORTEST : spec.delta().every();
-    Duration later = pause.multipliedBy(1L << Math.min(failures, DOUBLINGS));
+    Duration later = pause.multipliedBy(1L << failures);
     Duration wait = failures == 0 || later.compareTo(LONGEST) < 0 ? later : pause.compareTo(LONGEST) > 0 ? pause : LONGEST;
-    if (!ended.isEmpty() && Api.time(ended.getLast().known().completedAt()).orElseThrow().plus(wait).isAfter(at)) {
+    if (!newest.isEmpty() && Api.time(newest.getFirst().known().completedAt()).orElseThrow().plus(wait).isAfter(at)) {
       return Optional.empty();
     }
     String name = cluster.getMetadata().getName();

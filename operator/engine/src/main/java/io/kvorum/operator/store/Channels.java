@@ -4,6 +4,7 @@ import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyChannelBuilder;
 import io.kvorum.client.Address;
 import io.kvorum.client.Tls;
 import java.io.IOException;
@@ -71,7 +72,12 @@ final class Channels implements AutoCloseable {
   private static ManagedChannel connect(StoreAdmin.Endpoint endpoint, StoreAccess access) {
     Tls tls = access.tls().map(StoreAccess.Tls::forClient).orElse(Tls.DEFAULT);
     try {
-      return access.limits().applyTo(Address.parse(endpoint.clientUrl(), access.tls().isPresent()).connect(tls).maxInboundMessageSize(MAX_ANSWER_BYTES)).build();
+      var builder = Address.parse(endpoint.clientUrl(), access.tls().isPresent()).connect(tls);
+      if (builder instanceof NettyChannelBuilder netty) {
+        // A window that adapts itself costs a ping for nearly each response.
+        netty.flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW);
+      }
+      return access.limits().applyTo(builder.maxInboundMessageSize(MAX_ANSWER_BYTES)).build();
     } catch (IOException unusable) {
       throw Status.UNAVAILABLE.withDescription(unusable.getMessage()).withCause(unusable).asRuntimeException();
     }

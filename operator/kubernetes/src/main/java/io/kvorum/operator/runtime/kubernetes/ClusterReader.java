@@ -203,7 +203,7 @@ final class ClusterReader {
     Set<String> lostClaims =
         all.stream()
             .filter(backup -> backup.getSpec().clusterRef().equals(target.name()))
-            .filter(Chains::usable)
+            .filter(backup -> Chains.usable(backup) && Chains.claim(backup).isPresent())
             .sorted(Chains.BY_AGE.reversed())
             .flatMap(backup -> Chains.claim(backup).stream())
             .distinct()

@@ -4,6 +4,7 @@ import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.operator.backup.BackupAction;
 import io.kvorum.operator.certificates.Issuer;
@@ -234,15 +235,17 @@ public final class KubernetesRuntime implements ClusterRuntime {
     if (!recent || !readVersions.equals(caches.versions(target.namespace(), target.name())) || !stillHold(lastRead.facts())) {
       return Optional.empty();
     }
-    boolean readAgain = !now.isBefore(readAt.plus(READ_AGAIN));
-    if (readAgain) {
+    Optional<List<Secret>> cachedSecrets = caches.secrets(target.namespace(), target.name());
+    if (!now.isBefore(readAt.plus(READ_AGAIN))) {
       readAt = now;
-      if (!Caches.versions(List.of(readCluster())).equals(Caches.versions(List.of(cluster))) || !Caches.versions(readMembers()).equals(Caches.versions(members))) {
+      var stored = client.resources(KvorumCluster.class).inNamespace(target.namespace()).withName(target.name()).getAsPartialObjectMetadata();
+      if (stored == null || !stored.getMetadata().getResourceVersion().equals(cluster.getMetadata().getResourceVersion()) || !areCurrent(KvorumMember.class, members)) {
         return Optional.empty();
       }
+      cachedSecrets = cachedSecrets.filter(cached -> areCurrent(Secret.class, cached));
     }
     Map<String, String> readSecrets = secrets.lastReadVersions();
-    secrets.useCached(readAgain ? Optional.empty() : caches.secrets(target.namespace(), target.name()));
+    secrets.useCached(cachedSecrets);
     certificates.read(cluster, MemberPod.directMounts(pods()));
     List<Node> own = lastRead.nodes().stream().flatMap(node -> caches.node(node.name()).stream()).toList();
     List<NodeState> nodes = Surroundings.nodes(own, lastRead.pods(), cluster.getSpec().podTemplate().tolerations());
@@ -253,6 +256,12 @@ public final class KubernetesRuntime implements ClusterRuntime {
     // The plan does not show what applyBase would make of these.
     boolean same = secrets.lastReadVersions().equals(readSecrets) && seen.claims().equals(lastRead.claims()) && seen.placement().reachable().equals(lastRead.placement().reachable());
     return Optional.of(seen).filter(_ -> same && seen.operations().isEmpty());
+  }
+
+  /** Whether the API server has exactly these objects with the cluster's label. It sends only their metadata. */
+  private <T extends HasMetadata> boolean areCurrent(Class<T> kind, List<T> known) {
+    var stored = client.resources(kind).inNamespace(target.namespace()).withLabel(Names.CLUSTER, target.name()).listAsPartialObjectMetadata();
+    return Caches.versions(stored.getItems()).equals(Caches.versions(known));
   }
 
   /** Facts that wait for time, for other clusters or for objects without an informer never count as unchanged. */

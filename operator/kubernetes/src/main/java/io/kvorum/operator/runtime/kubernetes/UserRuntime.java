@@ -81,11 +81,12 @@ final class UserRuntime {
     return new Pass(cluster, endpoints).run();
   }
 
-  /** Whether the cluster has no KvorumUser, and its store has nothing left of a deleted one. */
-  boolean isIdle(ClusterFacts cluster, List<Endpoint> endpoints) {
-    if (caches.users().stream().anyMatch(new Pass(cluster, endpoints)::isLive)) {
-      return false;
-    }
+  boolean hasUsers(ClusterFacts cluster, List<Endpoint> endpoints) {
+    return caches.users().stream().anyMatch(new Pass(cluster, endpoints)::isLive);
+  }
+
+  /** Whether a cluster without KvorumUsers has no user or quota of a former one. */
+  boolean isClean(ClusterFacts cluster, List<Endpoint> endpoints) {
     return cluster.store().isEmpty()
         || (DeletedUsers.owners(cluster.store().get()).isEmpty()
             && UserQuotas.plan(List.of(), cluster, store.quotas().quotas(endpoints))

@@ -93,6 +93,10 @@ public final class WorkloadRuntime implements AutoCloseable {
   private List<Endpoint> endpoints = List.of();
   /** What the last plan was made from, if it found every workload served. */
   private List<Object> settledInputs = List.of();
+  /** What the access was derived from, which takes parsing certificates. */
+  private List<Object> accessSources = List.of();
+
+  private boolean knowsClientCas;
   private Instant plannedAt = Instant.EPOCH;
   private Optional<CredentialsReport> credentials = Optional.empty();
 
@@ -141,16 +145,21 @@ public final class WorkloadRuntime implements AutoCloseable {
   private Outcome pass(Optional<List<Secret>> cached) {
     secretStore.useCached(cached);
     certificates.read(cluster);
-    access = certificates.access(cluster);
+    List<Object> sources = List.of(cluster, secretStore.lastReadVersions());
+    if (!sources.equals(accessSources)) {
+      access = certificates.access(cluster);
+      knowsClientCas = certificates.knowsClientCas(cluster);
+      accessSources = sources;
+    }
     endpoints = endpoints();
     store.keepOnly(endpoints);
     List<String> failures = new ArrayList<>();
     credentials = cluster.readOnlyStandby() ? Optional.of(CredentialsReport.NOT_READ) : Optional.empty();
     ClusterFacts facts = facts(failures);
     Instant now = installation.clock().instant();
-    boolean usersIdle = cached.isPresent() && kvorumUsers.map(runtime -> runtime.isIdle(facts, endpoints)).orElse(true);
+    boolean noUsers = cached.isPresent() && kvorumUsers.filter(runtime -> runtime.hasUsers(facts, endpoints)).isEmpty();
     List<Object> inputs = List.of(cluster, facts.store(), versions(cached.orElse(List.of())), versions(caches.agentPods(ref)), versions(caches.agentSecrets(ref)));
-    if (usersIdle && inputs.equals(settledInputs) && Duration.between(plannedAt, now).abs().compareTo(PLAN_AGAIN) < 0) {
+    if (noUsers && inputs.equals(settledInputs) && Duration.between(plannedAt, now).abs().compareTo(PLAN_AGAIN) < 0) {
       return new Outcome(List.of(), false, false);
     }
     settledInputs = List.of();
@@ -160,7 +169,7 @@ public final class WorkloadRuntime implements AutoCloseable {
     planner.undecided(observed).forEach(workload -> found.put(workload, owners.of(workload)));
     WorkloadPlan plan = planner.plan(observed.withOwners(found));
     if (cached.isPresent()) {
-      if (!usersIdle || !plan.actions().isEmpty()) {
+      if (!noUsers || !plan.actions().isEmpty() || !kvorumUsers.map(runtime -> runtime.isClean(facts, endpoints)).orElse(true)) {
         return pass(Optional.empty());
       }
       Outcome outcome = agents(facts, observed, plan, failures);
@@ -324,7 +333,7 @@ public final class WorkloadRuntime implements AutoCloseable {
   }
 
   private String trusted() {
-    return access.tls().filter(_ -> certificates.knowsClientCas(cluster)).map(StoreAccess.Tls::trusted).orElse("");
+    return access.tls().filter(_ -> knowsClientCas).map(StoreAccess.Tls::trusted).orElse("");
   }
 
   private boolean needsCertificates() {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodStatus;
+import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
@@ -37,6 +38,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -139,6 +141,33 @@ class IdleClusterIT extends ApiServerFixture {
     apply("replicas: 1, auth: {enabled: true}, paused: true");
     now = now.plusSeconds(120);
     assertThat(engine.pass().status().phase()).isEqualTo(KvorumClusterStatus.Phase.PAUSED);
+  }
+
+  @Test
+  void aSecretThatIsDeletedWhileItsWatchHangsComesBackAfterTwoMinutes() {
+    apply("replicas: 1, auth: {enabled: true}");
+    AtomicReference<List<Secret>> frozen = new AtomicReference<>();
+    Caches hung =
+        new FreshCaches(client) {
+          @Override
+          public Optional<Map<String, String>> versions(String namespace, String cluster) {
+            return Optional.of(Map.of());
+          }
+
+          @Override
+          public Optional<List<Secret>> secrets(String namespace, String cluster) {
+            return Optional.ofNullable(frozen.get()).or(() -> super.secrets(namespace, cluster));
+          }
+        };
+    ClusterEngine engine = healthyCluster(client, hung);
+    frozen.set(hung.secrets(namespace, "kv").orElseThrow());
+    var secret = client.secrets().inNamespace(namespace).withName(Names.operatorCertificate("kv"));
+    assertThat(secret.delete()).isNotEmpty();
+    engine.pass();
+    assertThat(secret.get()).as("the cache hides the deletion").isNull();
+    now = now.plusSeconds(120);
+    engine.pass();
+    assertThat(secret.get()).isNotNull();
   }
 
   private List<String> requestsOfPass(ClusterEngine engine) {
