@@ -282,6 +282,25 @@ class UndoKubernetesTest {
   }
 
   @Test
+  void aRetypedCommandFindsItsPlanAfterTheDeletionIsCompacted() throws Exception {
+    createShop();
+    deleteContainer("namespaces/shop", "/shop/");
+    long before = world.put("other", "");
+    world.interveneOnce(
+        txn -> {
+          world.kv.txn(txn);
+          throw Status.ABORTED.asRuntimeException();
+        });
+    String undo = "undo --apply --scratch=" + temp + " --kubernetes namespace/";
+    world.run(undo + "shop").error(1);
+    world.compact();
+    assertThat(world.run(undo + "shoq").error(1)).contains("no finished deletion");
+    assertThat(created(before)).hasSize(1);
+    world.run(undo + "shop").output();
+    assertThat(created(before)).hasSize(8);
+  }
+
+  @Test
   void whatExistsOrCannotComeBackSafelyIsNamedAndLeftOut() throws Exception {
     createShop();
     deleteContainer("namespaces/shop", "/shop/");

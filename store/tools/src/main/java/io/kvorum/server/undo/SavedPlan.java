@@ -15,6 +15,8 @@ import picocli.CommandLine.Option;
 
 /** The changes of a run that is not atomic. After a compaction, they are the values' last copy. */
 final class SavedPlan {
+  static final long ANY_REVISION = -1;
+
   @Option(names = "--plan", paramLabel = "FILE", description = "the changes of an interrupted run")
   Path file;
 
@@ -35,9 +37,11 @@ final class SavedPlan {
    * revision. Other users can write to the directory, so their files do not count.
    *
    * @param own a directory of this run beside the plans
+   * @param revision that of the source, or {@link #ANY_REVISION}
    */
-  long find(Path own, String description, boolean anyBase) throws IOException {
+  long find(Path own, String description, long revision, boolean anyBase) throws IOException {
     request = "%010d".formatted(crc(ByteString.copyFromUtf8(description)));
+    request += revision == ANY_REVISION ? "" : "%019d".formatted(revision);
     String glob = prefix + (anyBase ? "*" : Long.toHexString(base)) + "-" + request + "*.plan";
     try (var plans = Files.newDirectoryStream(own.toAbsolutePath().getParent(), glob)) {
       for (Path plan : plans) {

@@ -168,8 +168,8 @@ public final class UndoCommand extends ClientCommand {
       // The WAL may have moved on since an interrupted run.
       Source source =
           kept.exists() && (saved.isGiven() || kubernetes)
-              ? new Source("the saved changes", revision, 0, () -> null)
-              : kubernetes ? objects(session, millis) : source(origin, from, millis);
+              ? savedChanges()
+              : kubernetes ? objectsOrPlan(session, millis) : source(origin, from, millis);
       findPlan(source.revision());
       Instant instant = Instant.ofEpochMilli(source.timeMillis());
       String at =
@@ -215,6 +215,26 @@ public final class UndoCommand extends ClientCommand {
     return identity;
   }
 
+  private Source savedChanges() {
+    return new Source("the saved changes", revision, 0, () -> null);
+  }
+
+  /** Once the deletion is compacted, only the plan of an interrupted run has its objects. */
+  private Source objectsOrPlan(Session session, long millis)
+      throws IOException, InterruptedException {
+    try {
+      return objects(session, millis);
+    } catch (TooOldException compacted) {
+      if (revision == 0 && millis == 0 && !TooOldException.callerHasBackups(shell)) {
+        findPlan(SavedPlan.ANY_REVISION);
+      }
+      if (!kept.exists()) {
+        throw compacted;
+      }
+      return savedChanges();
+    }
+  }
+
   private Source objects(Session session, long millis) throws IOException, InterruptedException {
     ObjectName wanted = ObjectName.parse(key);
     Source state;
@@ -253,8 +273,8 @@ public final class UndoCommand extends ClientCommand {
   private void findPlan(long at) throws IOException {
     Path own = saved.temporary.directory();
     String sources = commands().options(name -> name.matches("--from-.*|--cluster|--id"));
-    String request = List.of(identity, key, at, leases, sources).toString();
-    base = apply ? kept.find(own, request, !baseGiven) : base;
+    String request = List.of(identity, key, leases, sources).toString();
+    base = apply ? kept.find(own, request, at, !baseGiven) : base;
     if (!continued && kept.file != null) {
       continued = true;
       warn("continuing the interrupted run that has saved " + kept.file);
