@@ -75,6 +75,13 @@ public record ObjectName(String group, String resource, String namespace, String
             || (stored.group.isEmpty() && group.matches("[^.]+|.*\\.k8s\\.io")));
   }
 
+  /** Whether this typed name means or contains a stored one, of a type that is rarely deleted. */
+  public boolean covers(ObjectName stored) {
+    return means(stored)
+        || (!stored.is(ObjectPlanner.REMADE_BY_OWNER + "|events|jobs|leases")
+            && stored.containers().stream().anyMatch(this::means));
+  }
+
   /** Returns what the kind may be, in lower case. */
   Stream<String> singulars() {
     String stem = resource.replaceFirst("s$", "");

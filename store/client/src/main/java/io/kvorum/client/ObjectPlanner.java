@@ -24,8 +24,7 @@ import java.util.stream.Stream;
  * names of the live objects on which that can depend. An instance makes one plan.
  */
 public final class ObjectPlanner {
-  private static final String REMADE_BY_OWNER =
-      "pods|replicasets|controllerrevisions|endpointslices";
+  static final String REMADE_BY_OWNER = "pods|replicasets|controllerrevisions|endpointslices";
   private static final String USED_BY_PODS =
       "configmaps|secrets|serviceaccounts|roles|rolebindings|limitranges|resourcequotas|networkpolicies|endpoints|services";
 

@@ -301,6 +301,53 @@ class UndoKubernetesTest {
   }
 
   @Test
+  void aContinuedRunChecksAgainWhatIsSafeAndKeepsWhatItLeavesOut() throws Exception {
+    createShop();
+    deleteContainer("namespaces/shop", "/shop/");
+    world.interveneOnce(
+        txn -> {
+          throw Status.ABORTED.asRuntimeException();
+        });
+    String preview = world.run("undo --kubernetes ns/shop --scratch=" + temp).output();
+    world.runPrinted(preview).error(1);
+    put("services/specs/other/new", "", CLUSTER_IP);
+    world.compact();
+    CommandRun continued = world.runPrinted(preview);
+    assertThat(continued.error(3)).contains("the changes stay in");
+    assertThat(continued.out()).contains("front (another Service");
+    assertThat(created(0))
+        .contains("deployments/shop/web")
+        .doesNotContain("services/specs/shop/front");
+    long freed = world.delete("/registry/services/specs/other/").getHeader().getRevision();
+    world.runPrinted(preview).output();
+    assertThat(created(freed)).containsExactly("services/specs/shop/front");
+  }
+
+  @Test
+  void thePreviewNamesEarlierDeletionsInTheSelection() throws Exception {
+    createShop();
+    world.delete("/registry/events/");
+    deleteContainer("namespaces/shop", "/shop/");
+    String undo = "undo --kubernetes ns/shop";
+    assertThat(world.run(undo).err()).doesNotContain("earlier");
+    put("namespaces/shop", "", "");
+    deleteContainer("namespaces/shop", "/shop/");
+    CommandRun second = world.run(undo);
+    assertThat(second.output()).contains("1 to create");
+    assertThat(second.err()).contains("earlier");
+    String advised = second.err().replaceFirst("(?s).*( --rev=\\d+).*", "$1");
+    assertThat(world.run(undo + advised).output()).contains("8 to create");
+  }
+
+  @Test
+  void anObjectThatIsNotGoneIsNotTakenForATypingError() throws Exception {
+    createShop();
+    assertThat(world.run("undo --kubernetes ns/shop").error(1)).contains("shop exists");
+    put("namespaces/shop", DELETING, "");
+    assertThat(world.run("undo --kubernetes ns/shop").error(1)).contains("finalizers");
+  }
+
+  @Test
   void whatExistsOrCannotComeBackSafelyIsNamedAndLeftOut() throws Exception {
     createShop();
     deleteContainer("namespaces/shop", "/shop/");

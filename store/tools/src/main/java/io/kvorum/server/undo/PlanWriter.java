@@ -43,9 +43,6 @@ final class PlanWriter {
   /** The revisions of the transactions that are known to have succeeded. */
   final LongSummaryStatistics revisions = new LongSummaryStatistics();
 
-  /** Whether an interrupted run may have created some objects of the plan. */
-  boolean resumesObjects;
-
   boolean lostResponse;
   long changes;
 
@@ -88,7 +85,7 @@ final class PlanWriter {
         if (watch || attempt > 0) {
           deleted.catchUp();
         }
-        dropWritten(batch, attempt > 0 || resumesObjects);
+        dropWritten(batch, attempt > 0);
         if (batch.isEmpty() || commit(batch)) {
           return;
         }
@@ -120,9 +117,7 @@ final class PlanWriter {
         boolean created =
             !uid.isEmpty() && uid.equals(new KubernetesObject(change.getValue()).uid());
         if (!created && !Planner.isMade(change, now)) {
-          // Encryption hides the UID.
-          boolean unread = resumesObjects && uid.isEmpty() && now.getVersion() > 0;
-          report.key(unread ? Report.Action.EXISTS : Report.Action.CONFLICT, key.key());
+          report.key(Report.Action.CONFLICT, key.key());
         }
       }
     }

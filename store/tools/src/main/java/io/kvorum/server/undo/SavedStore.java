@@ -74,6 +74,9 @@ final class SavedStore implements AutoCloseable {
   /** Whether events carry the previous value. */
   boolean previous;
 
+  /** The earliest deletion in the selection that {@link #lastDeletion} has come across. */
+  long firstDeletion = Long.MAX_VALUE;
+
   long lastGapEnd;
   ScratchDirectory temporary;
 
@@ -262,11 +265,16 @@ final class SavedStore implements AutoCloseable {
   long lastDeletion(ObjectName wanted) throws IOException, InterruptedException {
     AtomicLong found = new AtomicLong();
     Sink sink =
-        (events, _) ->
-            events.stream()
-                .filter(it -> it.getType() == Event.EventType.DELETE)
-                .filter(it -> wanted.means(ObjectName.of(range.key(), it.getKv())))
-                .forEach(deletion -> found.set(deletion.getKv().getModRevision()));
+        (events, _) -> {
+          for (Event event : events) {
+            if (event.getType() == Event.EventType.DELETE) {
+              ObjectName gone = ObjectName.of(range.key(), event.getKv());
+              long at = event.getKv().getModRevision();
+              found.set(wanted.means(gone) ? at : found.get());
+              firstDeletion = wanted.covers(gone) ? Math.min(firstDeletion, at) : firstDeletion;
+            }
+          }
+        };
     if (own) {
       new LiveHistory(session, range, false).read(1, session.revision(range), sink);
     }
@@ -278,8 +286,8 @@ final class SavedStore implements AutoCloseable {
     }
     if (found.get() == 0) {
       throw new TooOldException(
-          "no finished deletion of that object was found; check its name, or look further back with"
-              + " --from-backup, --time or --rev");
+          "no finished deletion of that object was found; check its type, namespace and name, or"
+              + " look further back with --from-backup, --time or --rev");
     }
     return found.get();
   }

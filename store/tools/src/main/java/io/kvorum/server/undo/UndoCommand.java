@@ -5,10 +5,12 @@ import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Calls;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.KeyStream;
+import io.kvorum.client.KubernetesObject;
 import io.kvorum.client.ObjectName;
 import io.kvorum.client.ObjectSelection;
 import io.kvorum.client.PointInTime;
 import io.kvorum.client.ShellWords;
+import io.kvorum.protocol.mvccpb.KeyValue;
 import io.kvorum.server.cli.ClientCommand;
 import io.kvorum.server.cli.CommandContext;
 import io.kvorum.server.cli.ConnectionOptions;
@@ -18,6 +20,7 @@ import io.kvorum.server.cli.Session;
 import io.kvorum.server.config.ArgumentBytes;
 import io.kvorum.server.migrate.Progress;
 import io.kvorum.server.undo.Report.Action;
+import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -182,6 +185,8 @@ public final class UndoCommand extends ClientCommand {
       restore(session, source, own, plan, report);
       if (report.count(Action.OVERSIZED) > 0 && kept.exists()) {
         warn("the changes stay in " + kept.file + "; raise the limit and continue, or delete it");
+      } else if (report.count(Action.UNSAFE) > 0 && continued && kept.exists()) {
+        warn("the changes stay in " + kept.file + "; remove the cause and continue, or delete it");
       } else {
         kept.delete();
       }
@@ -228,11 +233,29 @@ public final class UndoCommand extends ClientCommand {
       if (revision == 0 && millis == 0 && !TooOldException.callerHasBackups(shell)) {
         findPlan(SavedPlan.ANY_REVISION);
       }
-      if (!kept.exists()) {
-        throw compacted;
+      if (kept.exists()) {
+        return savedChanges();
       }
-      return savedChanges();
+      throw new TooOldException(presence(session) + compacted.getMessage());
     }
+  }
+
+  /** Returns the start of an error if the named object is in the cluster. */
+  private String presence(Session session) throws IOException, InterruptedException {
+    ObjectName wanted = ObjectName.parse(key);
+    KeyStream live = session.keys(target, 0)::next;
+    for (KeyValue pair; (pair = live.next()) != null; ) {
+      if (wanted.means(ObjectName.of(target.key(), pair))) {
+        if (new KubernetesObject(pair.getValue()).isDeleting()) {
+          throw new IOException(
+              key
+                  + " is still being deleted, and can come back only once it is gone; kubectl"
+                  + " describe shows the finalizers that it waits for");
+        }
+        return key + " exists, and ";
+      }
+    }
+    return "";
   }
 
   private Source objects(Session session, long millis) throws IOException, InterruptedException {
@@ -251,6 +274,12 @@ public final class UndoCommand extends ClientCommand {
     boolean chosen = snapshot != null || millis > 0 || revision > 0;
     long at =
         selection.beforeDeletion(state.revision(), chosen, it -> saved.at(root, it).keys().next());
+    if (saved.firstDeletion <= at) {
+      warn(
+          "objects of this selection were also deleted earlier, and are left out; to see them,"
+              + " preview with --rev="
+              + (saved.firstDeletion - 1));
+    }
     Source all = saved.at(target, at);
     return new Source(all.name(), at, all.timeMillis(), selection.narrow(all.keys()));
   }
@@ -287,12 +316,21 @@ public final class UndoCommand extends ClientCommand {
     long now = deleted.catchUp();
     // The reverse of a continued run must also cover its earlier parts.
     long before = continued ? base : now;
-    if (kept.exists() && (!deleted.complete || saved.isGiven() || kubernetes)) {
+    Planner planner = new Planner(session, base, deleted, leases, own);
+    if (kept.exists() && kubernetes) {
+      // An address, a volume or an owner may have gone since the interruption.
+      try (var in = new BufferedInputStream(Files.newInputStream(kept.file));
+          var out = new BufferedOutputStream(Files.newOutputStream(plan))) {
+        KeyStream planned = () -> KeyValue.parseDelimitedFrom(in);
+        planner.runObjects(target.key(), planned, session.keys(target, 0)::next, out, report);
+      }
+      write(plan, session, deleted, report, before, false);
+      return;
+    } else if (kept.exists() && (!deleted.complete || saved.isGiven())) {
       write(kept.file, session, deleted, report, before, false);
       return;
     }
     refuse(baseGiven && !deleted.complete, STALE_BASE);
-    Planner planner = new Planner(session, base, deleted, leases, own);
     long bytes = 0;
     OutputStream file = apply ? Files.newOutputStream(plan) : OutputStream.nullOutputStream();
     try (OutputStream out = new BufferedOutputStream(file)) {
@@ -351,7 +389,6 @@ public final class UndoCommand extends ClientCommand {
       boolean atomic)
       throws IOException, InterruptedException {
     PlanWriter writer = new PlanWriter(session, deleted, report, atomic);
-    writer.resumesObjects = continued && kubernetes;
     try {
       writer.run(
           plan, opsMax, new Progress(shell.err(), "writing", Files.size(plan), System::nanoTime));
