@@ -4,6 +4,7 @@ import io.kvorum.raft.Entry;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupManifest;
 import io.kvorum.server.backup.repository.Chain;
+import io.kvorum.server.backup.repository.HistoryBackups;
 import io.kvorum.server.backup.repository.Repository;
 import io.kvorum.server.backup.repository.Target;
 import java.io.IOException;
@@ -41,8 +42,9 @@ public final class ForkCheck {
                   + other.last().id()
                   + " hold different states for "
                   + selection.target()
-                  + ", probably because a member's disk was rolled back or cloned; choose one with"
-                  + " --id");
+                  + ", probably because a member's disk was rolled back or cloned"
+                  + (selection.target() instanceof Target.AtTime ? ", or a clock was wrong" : "")
+                  + "; choose one with --id");
         }
       } catch (BackupException unreadable) {
         if (unreadable.reason() != BackupException.Reason.CONTENT_CORRUPT) {
@@ -79,8 +81,26 @@ public final class ForkCheck {
           rivals.add(other);
         }
       }
+      rivals.removeIf(other -> beginsAfter(at.time(), other, selection.history()));
     }
     return rivals;
+  }
+
+  /**
+   * Whether a chain covers the time only because its full backup had a clock that was behind. The
+   * closing delta of its predecessor then has the same state with a later time, which the chain
+   * itself has reached since.
+   */
+  private static boolean beginsAfter(Instant time, Chain chain, HistoryBackups history) {
+    BackupManifest.Span full = chain.full().manifest().span();
+    Instant reached = chain.last().manifest().span().toTime();
+    return history.backups().stream()
+        .filter(backup -> backup.isClosing() && !chain.backups().contains(backup))
+        .map(backup -> backup.manifest().span())
+        .filter(span -> span.toIndex() == full.toIndex() && span.term() == full.term())
+        .map(BackupManifest.Span::toTime)
+        .filter(closed -> Chain.isClearlyAfter(closed, full.toTime()))
+        .anyMatch(closed -> !time.isAfter(closed) && !closed.isAfter(reached));
   }
 
   private static boolean disagrees(

@@ -325,13 +325,17 @@ public final class TimeCheck {
       long low = revisions.get(lowIndex);
       long high = revisions.get(highIndex);
       if (low != high || uncovered) {
+        String otherwise =
+            chain.last().equals(selection.history().backups().getLast())
+                ? ", or take a newer backup"
+                : ", or name a backup that had the right time with --id";
         throw new IllegalArgumentException(
             problem
                 + doubt.get()
                 + ". A clock was wrong, and nothing was restored. Choose one of the revisions "
                 + restorable(low, high)
                 + " with --revision"
-                + (uncovered ? ", or take a newer backup" : ""));
+                + (uncovered ? otherwise : ""));
       }
     }
     Chain needed = new Chain(chain.backups().subList(0, neededBackups));

@@ -136,4 +136,27 @@ class WrongClockBackupTest {
     restore(1, covered.time);
     restore(2, inHole.time);
   }
+
+  @Test
+  void aChainThatAWrongClockHasStretchedIsNoForkOfEarlierOnes() throws Exception {
+    // These backups are too close together to show which clock is wrong.
+    BackupWorld.put(node.channel, "k", 10);
+    var covered =
+        new Write(node.describe().getHeader().getRevision(), clock.instant().plusSeconds(60));
+    clock.jump(Duration.ofMinutes(5));
+    BackupWorld.put(node.channel, "k", 10);
+    backup("second", "delta");
+    checkpoint();
+    Await.accepted(60, () -> BackupWorld.put(node.channel, "k", 10));
+    backup("third", "full");
+    clock.jump(YEAR.negated());
+    write();
+    checkpoint();
+    write();
+    backup("behind", "full");
+    clock.jump(YEAR);
+    write();
+    backup("last", "delta");
+    assertRestores(covered);
+  }
 }

@@ -484,7 +484,7 @@ public final class Repository implements AutoCloseable {
     List<StoredObject> checked = requireObjects(manifest);
     for (StoredObject object : checked) {
       if (!isSafe(object, PUBLISH_WITHIN)) {
-        throw new BackupException(Reason.FAILED, store.uri(object.name()) + ": written more than " + PUBLISH_WITHIN + " ago and not used by any backup, so it may be deleted; run the backup again");
+        throw new BackupException(Reason.FAILED, store.uri(object.name()) + ": written more than " + PUBLISH_WITHIN.toHours() + " hours ago and not used by any backup, so it may be deleted; check the clocks of this machine and the storage, and run the backup again");
       }
     }
     if (manifest.previous().isEmpty()) {
