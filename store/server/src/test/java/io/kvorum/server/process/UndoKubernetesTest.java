@@ -324,6 +324,21 @@ class UndoKubernetesTest {
   }
 
   @Test
+  void aContinuedRunWritesNothingIntoANamespaceThatWasDeletedAgain() throws Exception {
+    createShop();
+    deleteContainer("namespaces/shop", "/shop/");
+    world.interveneOnce(
+        txn -> {
+          throw Status.ABORTED.asRuntimeException();
+        });
+    String preview = world.run("undo --kubernetes ns/shop --scratch=" + temp).output();
+    world.runPrinted(preview).error(1);
+    deleteContainer("namespaces/shop", "/shop/");
+    world.runPrinted(preview).error(3);
+    assertThat(created(0)).noneMatch(key -> key.contains("shop"));
+  }
+
+  @Test
   void thePreviewNamesEarlierDeletionsInTheSelection() throws Exception {
     createShop();
     world.delete("/registry/events/");

@@ -48,7 +48,8 @@ import picocli.CommandLine.Spec;
 public final class UndoCommand extends ClientCommand {
   private static final int INCOMPLETE = 3;
   private static final String STALE_BASE =
-      "the writes since --base-rev are compacted or too many; omit it";
+      "the writes since --base-rev are compacted or too many; omit it and --apply to preview again,"
+          + " and add --from-backup if the source is compacted too";
   private static final String NOT_COPIED =
       "--(time|rev|id|base-rev|apply|plan|target|hash|diff|show-secrets)";
   private static final Set<String> OF_TARGET =
