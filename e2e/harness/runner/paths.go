@@ -43,7 +43,7 @@ func furtherRows() []row {
 		{storeCode, "upgrade-from-" + lastRelease},
 		{operatorCode + "README.md images/ e2e/kubernetes/", "real-node"},
 		{storageCode + memberCode, "histories"},
-		{"store/tools/src/main/*/undo/ store/tools/src/main/*/HistoryReplay store/client/src/main/*/Kubernetes", "k8s-undo"},
+		{"store/tools/src/main/*/undo/ store/tools/src/main/*/HistoryReplay store/client/src/main/*/Kubernetes store/client/src/main/*/Object", "k8s-undo"},
 		{"pom.xml .mvn/ store/*pom.xml store/native/ store/*/main/resources/META-INF/ store/*/main/resources/application.", "native-analysis"},
 		{"pom.xml store/*pom.xml", "clientv3 differential-3 gateway hostile upgrade-from-" + lastRelease},
 		{"store/raft/ store/mvcc/ store/core/ store/client/ store/migration/ store/member/ store/repository/ operator/core/ operator/engine/", "java-exhaustive"},

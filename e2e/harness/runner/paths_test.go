@@ -122,7 +122,7 @@ func TestAChangeRunsItsOwnTestsAndNoOthers(t *testing.T) {
 		{"store/raft/src/main/java/RaftLoop.java", "java-exhaustive java-integration java-store-processes histories", "real-node"},
 		{"operator/core/src/main/java/Guards.java", "java-exhaustive java-operator-processes real-node", "histories"},
 		{"e2e/reliability/soak/soak_test.go", "soak", "java-integration"},
-		{"store/tools/src/main/java/io/kvorum/server/undo/ObjectPlanner.java", "k8s-undo commands manual", "real-node"},
+		{"store/tools/src/main/java/io/kvorum/server/undo/Planner.java", "k8s-undo commands manual", "real-node"},
 		{"e2e/kubernetes/undo/undo_test.go", "k8s-undo", "java-integration"},
 		{"CHANGELOG.md", everyChange, "package"},
 	} {
