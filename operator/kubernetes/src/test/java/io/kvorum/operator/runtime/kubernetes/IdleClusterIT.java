@@ -161,7 +161,7 @@ class IdleClusterIT extends ApiServerFixture {
         };
     ClusterEngine engine = healthyCluster(client, hung);
     frozen.set(hung.secrets(namespace, "kv").orElseThrow());
-    var secret = client.secrets().inNamespace(namespace).withName(Names.operatorCertificate("kv"));
+    var secret = client.secrets().inNamespace(namespace).withName("kv-client-trust");
     assertThat(secret.delete()).isNotEmpty();
     engine.pass();
     assertThat(secret.get()).as("the cache hides the deletion").isNull();
