@@ -37,4 +37,11 @@ public record RaftStatus(
   public boolean isLeader() {
     return role == Role.LEADER;
   }
+
+  /** Returns this status for a caller who knows that the entries up to an index are applied. */
+  public RaftStatus withAppliedAtLeast(long index) {
+    return index <= applied
+        ? this
+        : new RaftStatus(id, role, term, leader, Math.max(lastIndex, index), Math.max(commit, index), index, membership, transferee, followers);
+  }
 }

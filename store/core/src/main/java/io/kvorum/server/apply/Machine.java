@@ -96,6 +96,8 @@ public final class Machine implements StateMachine {
   /** Only the applying thread uses it. Other threads read the status of the Raft node. */
   private long appliedIndex;
 
+  private volatile long publishedIndex;
+
   /**
    * A machine in the state of the store's checkpoint: every part is restored from it.
    *
@@ -160,6 +162,11 @@ public final class Machine implements StateMachine {
   @Override
   public ProposalGuard proposalGuard() {
     return parts.leases().proposalGuard();
+  }
+
+  /** Returns the end of the last batch, from before its responses are sent. The Raft node's status follows only after them. Any thread. */
+  public long publishedIndex() {
+    return publishedIndex;
   }
 
   @Override
@@ -241,6 +248,7 @@ public final class Machine implements StateMachine {
   @Override
   public void endBatch(long lastApplied) {
     writes.publish(listeners);
+    publishedIndex = lastApplied;
     if (outcomes.isEmpty()) {
       return;
     }

@@ -157,7 +157,7 @@ final class Consensus {
             genesis.clusterId(),
             id,
             store,
-            node::status,
+            this::status,
             proposals,
             reads,
             () -> current.get().limits());
@@ -180,7 +180,7 @@ final class Consensus {
   }
 
   RaftStatus status() {
-    return node.status();
+    return node.status().withAppliedAtLeast(replica.machine().publishedIndex());
   }
 
   /** Returns the URLs that the cluster knows, which may have changed since the first start. */

@@ -71,7 +71,7 @@ public final class Server implements AutoCloseable {
 
   private final ServerConfig config;
   private final DataDirectory directory;
-  private final Member member;
+  final Member member;
   private final ClientPorts ports;
   private final WarmUp warmUp;
   private final Optional<String> rootPassword;

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 public final class LoneMember implements AutoCloseable {
   public final String url;
   public final ManagedChannel channel;
-  private final Server server;
+  final Server server;
 
   public LoneMember(Path directory, String... more) throws Exception {
     this(directory, "m0", Map.of("m0", freeUrl()), more);
