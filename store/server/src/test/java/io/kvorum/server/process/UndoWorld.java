@@ -3,6 +3,7 @@ package io.kvorum.server.process;
 import static com.google.protobuf.ByteString.copyFromUtf8;
 
 import io.grpc.Server;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
@@ -50,6 +51,16 @@ final class UndoWorld implements AutoCloseable {
           @Override
           public void range(RangeRequest request, StreamObserver<RangeResponse> out) {
             KVGrpc.newStub(member.channel).range(request, out);
+          }
+
+          @Override
+          public void deleteRange(
+              DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> out) {
+            if (request.getKey().toStringUtf8().endsWith("/failing")) {
+              out.onError(Status.ABORTED.asRuntimeException());
+            } else {
+              KVGrpc.newStub(member.channel).deleteRange(request, out);
+            }
           }
 
           @Override

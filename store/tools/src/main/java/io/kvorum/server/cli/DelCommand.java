@@ -22,6 +22,9 @@ import picocli.CommandLine.Parameters;
 public final class DelCommand extends ClientCommand {
   private static final Duration TIME_TO_CANCEL = Duration.ofSeconds(2);
 
+  /** JSON needs several copies of each value in base64. */
+  private static final int HEAP_BYTES_PER_PRINTED_BYTE = 10;
+
   @Parameters(index = "0", paramLabel = "KEY", description = "the key, or the first of the range")
   private String key;
 
@@ -72,22 +75,26 @@ public final class DelCommand extends ClientCommand {
       if (singly) {
         warn("Kubernetes needs a revision for each key, so this is not atomic; see --atomic");
       }
-      DeleteRangeResponse response =
-          dryRun
-              ? preview(session, range)
-              : singly ? deleteEach(session, range) : delete(session, range);
-      if (printer.isJson()) {
-        printer.line(Printer.json(response));
+      if (singly && !dryRun) {
+        deleteEach(session, range, printer);
       } else {
-        printer.line(response.getDeleted());
-        for (KeyValue pair : response.getPrevKvsList()) {
-          printer.bytes(dryRun ? printer.harmless(pair.getKey()) : pair.getKey());
-          printer.bytes(dryRun ? printer.harmless(pair.getValue()) : pair.getValue());
-        }
+        print(dryRun ? preview(session, range) : delete(session, range), printer);
+      }
+    }
+    return 0;
+  }
+
+  private void print(DeleteRangeResponse response, Printer printer) throws IOException {
+    if (printer.isJson()) {
+      printer.line(Printer.json(response));
+    } else {
+      printer.line(response.getDeleted());
+      for (KeyValue pair : response.getPrevKvsList()) {
+        printer.bytes(dryRun ? printer.harmless(pair.getKey()) : pair.getKey());
+        printer.bytes(dryRun ? printer.harmless(pair.getValue()) : pair.getValue());
       }
     }
     printer.flush();
-    return 0;
   }
 
   private static boolean hasObjects(Session session, KeyRange range)
@@ -111,15 +118,19 @@ public final class DelCommand extends ClientCommand {
   }
 
   /** It skips newer keys, so that it ends although controllers create more. */
-  private DeleteRangeResponse deleteEach(Session session, KeyRange range)
+  private void deleteEach(Session session, KeyRange range, Printer printer)
       throws IOException, InterruptedException {
     requirePermission(session, range);
     var total = DeleteRangeResponse.newBuilder().setHeader(session.header(range));
     long began = total.getHeader().getRevision();
     KeyReader keys = session.keys(range, 0);
+    long room = Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_PRINTED_BYTE;
     try {
       for (KeyValue pair; (pair = keys.next()) != null; ) {
         if (pair.getCreateRevision() <= began) {
+          if (previous && (room -= pair.getSerializedSize()) < 0) {
+            throw new IOException("this command's heap cannot hold more values for --prev-kv");
+          }
           var one = delete(session, new KeyRange(pair.getKey(), ByteString.EMPTY));
           total.setHeader(one.getHeader()).addAllPrevKvs(one.getPrevKvsList());
           total.setDeleted(total.getDeleted() + one.getDeleted());
@@ -128,8 +139,9 @@ public final class DelCommand extends ClientCommand {
     } catch (IOException | StatusRuntimeException failed) {
       warn("the command has stopped after " + total.getDeleted() + " keys; repeat it for the rest");
       throw failed;
+    } finally {
+      print(total.build(), printer);
     }
-    return total.build();
   }
 
   private static void requirePermission(Session session, KeyRange range)
