@@ -3,7 +3,6 @@ package undo
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -51,9 +50,6 @@ func deleteAndBringBack(t *testing.T, p *plane, namespace string, bringBack undo
 	before := s.objects(t)
 	volume := "pv/" + s.kubectl(t, "get pvc data-db-0 -o jsonpath={.spec.volumeName}")
 	preview := "kvorum undo --kubernetes namespace/" + namespace + " --from-backup $PWD/backups" + files
-	if p.encrypted == everything {
-		preview += fmt.Sprint(" --rev ", p.get(t, compactionKey).Header.Revision)
-	}
 
 	s.kubectl(t, "delete namespace "+namespace)
 	s.kubectl(t, "wait --timeout=-1s --for=jsonpath={.status.phase}=Released "+volume)

@@ -2,6 +2,8 @@ package io.kvorum.client;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.protocol.mvccpb.KeyValue;
+import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -16,6 +18,7 @@ import java.util.stream.Stream;
  */
 public record ObjectName(String group, String resource, String namespace, String name) {
   private static final String CRDS = "customresourcedefinitions";
+  private static final String CRD_GROUP = "apiextensions.k8s.io";
 
   private static final Pattern KEY =
       Pattern.compile("(?:([^/.]*\\.[^/]*)/|services/)?+([^/]+)/(?:([^/]+)/)?([^/]+)");
@@ -65,6 +68,28 @@ public record ObjectName(String group, String resource, String namespace, String
         typed.group(2), type, Objects.toString(typed.group(3), ""), typed.group(4));
   }
 
+  /** Returns the prefix of the keys of all CRDs. */
+  public static ByteString definitions(ByteString registry) {
+    return new ObjectName(CRD_GROUP, CRDS, "", "").containerKey(registry);
+  }
+
+  /** Returns this typed name with the full type, if it has the short name of one of these CRDs. */
+  public ObjectName expand(KeyStream definitions) throws IOException, InterruptedException {
+    List<ObjectName> found = new ArrayList<>();
+    for (KeyValue pair; (pair = definitions.next()) != null; ) {
+      var crd = new KubernetesObject(pair.getValue());
+      String own = crd.text("spec.group", 2, 1);
+      if (crd.all("spec.names.shortNames", 2, 3, 3).contains(resource)
+          && (group.isEmpty() || group.equals(own))) {
+        found.add(new ObjectName(own, crd.text("spec.names.plural", 2, 3, 1), namespace, name));
+      }
+    }
+    if (found.size() > 1) {
+      throw new IllegalArgumentException("several CRDs have that short name; give TYPE.GROUP");
+    }
+    return found.isEmpty() ? this : found.get(0);
+  }
+
   /** Whether this typed name, whose type may be singular and lack a group, means a stored one. */
   public boolean means(ObjectName stored) {
     return name.equals(stored.name)
@@ -102,8 +127,25 @@ public record ObjectName(String group, String resource, String namespace, String
     boolean builtIn = group.isEmpty() || group.matches("api(extensions|registration)\\.k8s\\.io");
     return Stream.of(
             new ObjectName("", "namespaces", "", namespace),
-            new ObjectName("apiextensions.k8s.io", CRDS, "", builtIn ? "" : resource + "." + group))
+            new ObjectName(CRD_GROUP, CRDS, "", builtIn ? "" : resource + "." + group))
         .filter(container -> !container.name.isEmpty())
         .toList();
+  }
+
+  /** A new namespace gets a default ServiceAccount at once, which would lack the pull secrets. */
+  boolean precedesNamespace() {
+    return is("serviceaccounts") && name.equals("default");
+  }
+
+  /** Returns the keys that must exist when this object is created. */
+  public List<ByteString> requiredKeys(ByteString registry) {
+    return precedesNamespace()
+        ? List.of()
+        : containers().stream().map(it -> it.containerKey(registry)).toList();
+  }
+
+  private ByteString containerKey(ByteString registry) {
+    String path = (group.isEmpty() ? "" : group + "/") + resource + "/" + name;
+    return registry.concat(ByteString.copyFromUtf8(path));
   }
 }

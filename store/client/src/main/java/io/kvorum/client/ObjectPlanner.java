@@ -171,8 +171,7 @@ public final class ObjectPlanner {
   }
 
   private static int rank(ObjectName name, KubernetesObject object) {
-    if (name.is("serviceaccounts") && name.name().equals("default")) {
-      // A new namespace gets one at once, which would lack the image pull secrets.
+    if (name.precedesNamespace()) {
       return 0;
     } else if (name.isContainer()) {
       return 1;

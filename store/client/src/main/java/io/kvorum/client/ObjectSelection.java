@@ -19,6 +19,11 @@ public record ObjectSelection(ByteString registry, KeyValue root) {
     KeyValue at(long revision) throws IOException, InterruptedException;
   }
 
+  /** Reads all keys of earlier revisions. */
+  public interface States {
+    KeyStream at(long revision) throws IOException, InterruptedException;
+  }
+
   /** Finds the object that a person has named among all keys of a revision. */
   public static ObjectSelection find(
       ByteString registry, ObjectName wanted, KeyStream state, long revision)
@@ -55,6 +60,32 @@ public record ObjectSelection(ByteString registry, KeyValue root) {
         pair != null && new KubernetesObject(pair.getValue()).isDeleting(); ) {
       revision = pair.getModRevision() - 1;
       pair = versions.at(revision);
+    }
+    return revision;
+  }
+
+  public boolean isEncryptedNamespace() {
+    return ObjectName.of(registry, root).is("namespaces")
+        && !new KubernetesObject(root.getValue()).isReadable();
+  }
+
+  /**
+   * Estimates {@link #beforeDeletion} without reading a value. Kubernetes creates nothing in a
+   * namespace that is being deleted, so this finds the end of the last version that saw a creation.
+   * The first version saw its own, which ends the search.
+   */
+  public long estimateBeforeDeletion(long revision, States states)
+      throws IOException, InterruptedException {
+    long created = 0;
+    long changed = revision + 1;
+    while (created < changed) {
+      revision = changed - 1;
+      changed = 0;
+      KeyStream objects = narrow(states.at(revision));
+      for (KeyValue pair; (pair = objects.next()) != null; ) {
+        created = Math.max(created, pair.getCreateRevision());
+        changed = pair.getKey().equals(root.getKey()) ? pair.getModRevision() : changed;
+      }
     }
     return revision;
   }

@@ -434,16 +434,92 @@ class UndoKubernetesTest {
   }
 
   @Test
-  void anEncryptedNamespaceNeedsARevisionAndAnEncryptedOwnerComesFirst() throws Exception {
+  void anEncryptedNamespaceNeedsAPreviewAndAnEncryptedOwnerComesFirst() throws Exception {
     createShop();
     world.put("/registry/example.com/widgets/shop/w", ENCRYPTED);
     world.put("/registry/example.com/widgets/other/w", ENCRYPTED);
     long good = world.put("/registry/namespaces/shop", ENCRYPTED);
     List.of("configmaps/", "example.com/widgets/shop/", "namespaces/")
         .forEach(key -> world.delete("/registry/" + key));
-    assertThat(world.run("undo --kubernetes ns/shop").error(2)).contains("encrypted", "--rev");
+    assertThat(world.run("undo --kubernetes ns/shop --apply").error(2))
+        .contains("encrypted", "--rev");
     world.run("undo --kubernetes ns/shop --apply --rev=" + good).output();
     assertThat(created(good))
         .containsExactly("namespaces/shop", "example.com/widgets/shop/w", "configmaps/shop/owned");
+  }
+
+  @Test
+  void thePreviewEstimatesWhenTheDeletionOfAnEncryptedNamespaceBegan() throws Exception {
+    String shop = "/registry/namespaces/shop";
+    createShop();
+    world.put(shop, ENCRYPTED + "labelled");
+    world.put("/registry/pods/shop/bare", ENCRYPTED);
+    long good = world.put("/registry/secrets/shop/s", ENCRYPTED + "rotated");
+    world.put(shop, ENCRYPTED + "marked");
+    world.delete("/registry/pods/");
+    world.put(shop, ENCRYPTED + "without pods");
+    world.put("/registry/secrets/other/new", ENCRYPTED);
+    world.put("/registry/secrets/shop/s", ENCRYPTED + "marked");
+    world.put(shop, ENCRYPTED + "with finalizers");
+    world.delete("/registry/secrets/shop/");
+    world.delete(shop);
+
+    CommandRun preview = world.run("undo --kubernetes ns/shop --scratch=" + temp);
+
+    assertThat(preview.output()).contains("Source: revision " + good + " ");
+    assertThat(preview.err()).contains("is an estimate");
+    world.runPrinted(preview.output()).output();
+    assertThat(world.values("/registry/", 0))
+        .containsAllEntriesOf(world.values("/registry/", good));
+  }
+
+  @Test
+  void aRunStopsWritingIntoANamespaceThatIsDeletedMeanwhile() throws Exception {
+    createShop();
+    deleteContainer("namespaces/shop", "/shop/");
+    world.intervene(
+        txn -> {
+          if (created(0).contains("namespaces/shop")) {
+            deleteContainer("namespaces/shop", "/shop/");
+          }
+          return world.kv.txn(txn);
+        });
+
+    CommandRun run = world.run("undo --kubernetes ns/shop --apply --scratch=" + temp);
+
+    assertThat(created(0)).noneMatch(key -> key.contains("shop"));
+    assertThat(run.error(3)).contains("6 of the keys");
+    assertThat(run.out())
+        .contains("web (its namespace or CRD", "Partly done")
+        .doesNotContain("Done");
+  }
+
+  @Test
+  void aCustomResourceIsFoundByItsShortName() throws Exception {
+    createShop();
+    String spec =
+        "},'spec':{'group':'example.com','names':{'plural':'widgets','shortNames':['x','wg']}}}";
+    String crd = WIDGET.replace("}}", spec.replace('\'', '"'));
+    world.put("/registry/" + CRD, crd);
+    world.delete("/registry/example.com/");
+    assertThat(world.run("undo --kubernetes wg/shop/w").output()).contains("1 to create");
+
+    world.put("/registry/" + CRD.replace(".com", ".org"), crd.replace(".com", ".org"));
+
+    assertThat(world.run("undo --kubernetes wg/shop/w").error(2)).contains("TYPE.GROUP");
+    assertThat(world.run("undo --kubernetes wg.example.com/shop/w").output())
+        .contains("1 to create");
+  }
+
+  @Test
+  void anInterruptedDelStillPrintsTheValuesThatItHasDeleted() throws Exception {
+    world.put("/k/a", WIDGET);
+    world.put("/k/failing", WIDGET);
+    world.intervene(world.kv::txn);
+
+    CommandRun run = world.run("del /k/ --prefix --prev-kv");
+
+    assertThat(run.error(1)).contains("stopped after 1 keys");
+    assertThat(run.out()).isEqualTo("1\n/k/a\n" + WIDGET + "\n");
   }
 }

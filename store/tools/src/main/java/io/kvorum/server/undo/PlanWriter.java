@@ -24,6 +24,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.LongSummaryStatistics;
+import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Makes the changes of a {@link Planner} in transactions that compare each key's mod_revision.
@@ -40,17 +42,26 @@ final class PlanWriter {
   private final Report report;
   private final boolean atomic;
 
+  /** Gives the keys that must exist for a change: those of an object's namespace and CRD. */
+  private final Function<KeyValue, List<ByteString>> required;
+
   /** The revisions of the transactions that are known to have succeeded. */
   final LongSummaryStatistics revisions = new LongSummaryStatistics();
 
   boolean lostResponse;
   long changes;
 
-  PlanWriter(Session session, LaterDeletions deleted, Report report, boolean atomic) {
+  PlanWriter(
+      Session session,
+      LaterDeletions deleted,
+      Report report,
+      boolean atomic,
+      Function<KeyValue, List<ByteString>> required) {
     this.session = session;
     this.deleted = deleted;
     this.report = report;
     this.atomic = atomic;
+    this.required = required;
   }
 
   void run(Path plan, int opsMax, Progress progress) throws IOException, InterruptedException {
@@ -119,8 +130,21 @@ final class PlanWriter {
         if (!created && !Planner.isMade(change, now)) {
           report.key(Report.Action.CONFLICT, key.key());
         }
+      } else if (read && lacksRequired(change)) {
+        batch.remove(change);
+        var reason = Optional.of("its namespace or CRD was deleted during this run");
+        report.key(Report.Action.UNSAFE, key.key(), reason, List.of());
       }
     }
+  }
+
+  private boolean lacksRequired(KeyValue change) throws IOException, InterruptedException {
+    for (ByteString key : required.apply(change)) {
+      if (session.keys(new KeyRange(key, ByteString.EMPTY), 0).next() == null) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private boolean commit(List<KeyValue> batch) throws IOException, InterruptedException {
@@ -128,6 +152,9 @@ final class PlanWriter {
     for (KeyValue change : batch) {
       var guard = txn.addCompareBuilder().setTarget(Compare.CompareTarget.MOD);
       guard.setKey(change.getKey()).setModRevision(change.getModRevision());
+      for (ByteString key : required.apply(change)) {
+        txn.addCompareBuilder().setKey(key).setResult(Compare.CompareResult.GREATER).setVersion(0);
+      }
       if (change.getVersion() == 0) {
         txn.addSuccessBuilder().getRequestDeleteRangeBuilder().setKey(change.getKey());
       } else {

@@ -67,6 +67,10 @@ final class Report {
     return summary.get(word(action)).getAsLong();
   }
 
+  boolean isIncomplete() {
+    return count(Action.CONFLICT) + count(Action.OVERSIZED) + count(Action.UNSAFE) > 0;
+  }
+
   /** Prints a sentence, or else the summary so far with one more field. */
   void say(String sentence, String field, String value) throws IOException {
     summary.addProperty(field, value);

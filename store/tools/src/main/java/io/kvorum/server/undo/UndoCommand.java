@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import picocli.CommandLine.Command;
@@ -195,8 +196,7 @@ public final class UndoCommand extends ClientCommand {
       warnOf(report.count(Action.CONFLICT), "they were written after revision " + base);
       warnOf(report.count(Action.OVERSIZED), "the server's --max-request-bytes is too low");
       warnOf(report.count(Action.UNSAFE), "they cannot come back safely");
-      long left = report.count(Action.CONFLICT) + report.count(Action.OVERSIZED);
-      return left + report.count(Action.UNSAFE) > 0 ? INCOMPLETE : 0;
+      return report.isIncomplete() ? INCOMPLETE : 0;
     } catch (TooOldException failed) {
       if (TooOldException.callerHasBackups(shell)) {
         return TooOldException.EXIT_CODE;
@@ -228,8 +228,10 @@ public final class UndoCommand extends ClientCommand {
   /** Once the deletion is compacted, only the plan of an interrupted run has its objects. */
   private Source objectsOrPlan(Session session, long millis)
       throws IOException, InterruptedException {
+    KeyRange crds = KeyRange.prefix(ObjectName.definitions(target.key()).toStringUtf8());
+    ObjectName wanted = ObjectName.parse(key).expand(session.keys(crds, 0)::next);
     try {
-      return objects(session, millis);
+      return objects(session, wanted, millis);
     } catch (TooOldException compacted) {
       if (revision == 0 && millis == 0 && !TooOldException.callerHasBackups(shell)) {
         findPlan(SavedPlan.ANY_REVISION);
@@ -237,13 +239,13 @@ public final class UndoCommand extends ClientCommand {
       if (kept.exists()) {
         return savedChanges();
       }
-      throw new TooOldException(presence(session) + compacted.getMessage());
+      throw new TooOldException(presence(session, wanted) + compacted.getMessage());
     }
   }
 
   /** Returns the start of an error if the named object is in the cluster. */
-  private String presence(Session session) throws IOException, InterruptedException {
-    ObjectName wanted = ObjectName.parse(key);
+  private String presence(Session session, ObjectName wanted)
+      throws IOException, InterruptedException {
     KeyStream live = session.keys(target, 0)::next;
     for (KeyValue pair; (pair = live.next()) != null; ) {
       if (wanted.means(ObjectName.of(target.key(), pair))) {
@@ -259,8 +261,8 @@ public final class UndoCommand extends ClientCommand {
     return "";
   }
 
-  private Source objects(Session session, long millis) throws IOException, InterruptedException {
-    ObjectName wanted = ObjectName.parse(key);
+  private Source objects(Session session, ObjectName wanted, long millis)
+      throws IOException, InterruptedException {
     Source state;
     if (snapshot != null || millis > 0) {
       // The printed command must also be able to go further back than the backup of that time.
@@ -273,8 +275,15 @@ public final class UndoCommand extends ClientCommand {
     var selection = ObjectSelection.find(target.key(), wanted, state.keys(), state.revision());
     KeyRange root = new KeyRange(selection.root().getKey(), ByteString.EMPTY);
     boolean chosen = snapshot != null || millis > 0 || revision > 0;
-    long at =
-        selection.beforeDeletion(state.revision(), chosen, it -> saved.at(root, it).keys().next());
+    long at = state.revision();
+    if (!chosen && !apply && selection.isEncryptedNamespace()) {
+      warn(
+          "the namespace is encrypted, so the start of its deletion is an estimate; if the"
+              + " source's time is not just before it, give --time or --rev");
+      at = selection.estimateBeforeDeletion(at, it -> saved.at(target, it).keys());
+    } else {
+      at = selection.beforeDeletion(at, chosen, it -> saved.at(root, it).keys().next());
+    }
     if (saved.firstDeletion <= at) {
       warn(
           "objects of this selection were also deleted earlier, and are left out; to see them,"
@@ -389,7 +398,9 @@ public final class UndoCommand extends ClientCommand {
       long before,
       boolean atomic)
       throws IOException, InterruptedException {
-    PlanWriter writer = new PlanWriter(session, deleted, report, atomic);
+    Function<KeyValue, List<ByteString>> required =
+        it -> kubernetes ? ObjectName.of(target.key(), it).requiredKeys(target.key()) : List.of();
+    PlanWriter writer = new PlanWriter(session, deleted, report, atomic, required);
     try {
       writer.run(
           plan, opsMax, new Progress(shell.err(), "writing", Files.size(plan), System::nanoTime));
@@ -406,7 +417,8 @@ public final class UndoCommand extends ClientCommand {
   private void printReverse(PlanWriter writer, long before, Session session, Report report)
       throws IOException, InterruptedException {
     if (kubernetes) {
-      report.say("Done. To undo this run, delete the objects with kubectl.", "undo", null);
+      String result = report.isIncomplete() ? "Partly done" : "Done";
+      report.say(result + ". To undo this run, delete the objects with kubectl.", "undo", null);
       return;
     }
     var made = writer.revisions;
