@@ -75,7 +75,8 @@ public final class ReconfigRules {
     } else if (status.followers().get(id) != null) {
       match = status.followers().get(id).match();
     } else {
-      return EtcdError.MEMBER_NOT_FOUND;
+      // Raft's status gets a new member only after the response to its addition.
+      return view.members().containsKey(id) ? EtcdError.LEARNER_NOT_READY : EtcdError.MEMBER_NOT_FOUND;
     }
     if (match < 0.9 * status.lastIndex()) {
       return EtcdError.LEARNER_NOT_READY;

@@ -155,7 +155,8 @@ class ClusterServiceTest {
   void theLeaderPromotesWhatHasCaughtUp() {
     long id = add(true, URL).getMember().getID();
     MemberPromoteRequest promote = MemberPromoteRequest.newBuilder().setID(id).build();
-    assertRefused(refusal(() -> client.memberPromote(promote)), EtcdError.MEMBER_NOT_FOUND);
+    assertRefused(refusal(() -> client.memberPromote(promote.toBuilder().setID(id + 1).build())), EtcdError.MEMBER_NOT_FOUND);
+    assertRefused(refusal(() -> client.memberPromote(promote)), EtcdError.LEARNER_NOT_READY);
     rig.followers.put(id, new FollowerProgress(89, true, false));
     assertRefused(refusal(() -> client.memberPromote(promote)), EtcdError.LEARNER_NOT_READY);
     rig.followers.put(id, new FollowerProgress(90, true, false));

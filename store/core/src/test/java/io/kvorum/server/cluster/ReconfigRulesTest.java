@@ -119,6 +119,9 @@ class ReconfigRulesTest {
     assertThat(rules(true).mayPromote(view, id, status(view, Role.LEADER, followers))).isEqualTo(expected);
 
     assertThat(rules(true).mayPromote(view, id, status(view, Role.FOLLOWER, Map.of()))).isEqualTo(NOT_LEADER);
+    if (expected == null && followers.containsKey(id)) {
+      assertThat(rules(true).mayPromote(view, id, status(view, Role.LEADER, Map.of()))).as("before Raft's status has the new member").isEqualTo(LEARNER_NOT_READY);
+    }
     boolean strictOnly = expected == NOT_ENOUGH_STARTED_MEMBERS;
     assertThat(rules(false).mayPromote(view, id, status(view, Role.LEADER, followers))).isEqualTo(strictOnly ? null : expected);
     assertThat(expected).isIn(null, LEARNER_NOT_READY, MEMBER_NOT_FOUND, NOT_ENOUGH_STARTED_MEMBERS, UNHEALTHY_CLUSTER);

@@ -101,7 +101,7 @@ final class ClientFront {
             new JsonParsing(shared.load.interceptor())),
         health,
         () -> memberHealth.progressReport(own.repairs()),
-        new ServerMetrics(Stream.concat(sources.stream(), metrics()).toList(), node::status),
+        new ServerMetrics(Stream.concat(sources.stream(), metrics()).toList(), kernel.raft()),
         () -> replica.members().view().clusterVersion(),
         entrance,
         this::connections);
@@ -149,7 +149,7 @@ final class ClientFront {
     AccessInterceptor permissions =
         new AccessInterceptor(
             shared.access,
-            () -> node.status().applied(),
+            () -> kernel.raft().get().applied(),
             kernel.reads(),
             member.threads().timer(),
             kernel.limits().requestMillis(),
