@@ -37,6 +37,10 @@ class IdleRaftLogIT {
                       .condition("Ready")
                       .filter(ready -> ready.reason().equals("AllHealthy"))
                       .isPresent());
+      // This is the last entry that a new member appends by itself.
+      lab.until(
+          "a feature level",
+          _ -> lab.observe().answers().stream().anyMatch(member -> member.featureLevel() > 0));
       GrpcUserAdmin users = lab.users();
       // The first passes log in, prove root's password and read the users.
       passes(lab, users, auth);
