@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 public record ObjectName(String group, String resource, String namespace, String name) {
   private static final String CRDS = "customresourcedefinitions";
   private static final String CRD_GROUP = "apiextensions.k8s.io";
+  private static final String BUILT_IN_GROUP = "[^.]*|.*\\.k8s\\.io";
 
   private static final Pattern KEY =
       Pattern.compile("(?:([^/.]*\\.[^/]*)/|services/)?+([^/]+)/(?:([^/]+)/)?([^/]+)");
@@ -63,7 +64,7 @@ public record ObjectName(String group, String resource, String namespace, String
     }
     String type = typed.group(1).toLowerCase(Locale.ROOT);
     Matcher full = Pattern.compile("\\b" + Pattern.quote(type) + "=(\\w+)").matcher(SHORT_NAMES);
-    type = full.find() ? full.group(1) : type;
+    type = full.find() && typed.group(2).matches(BUILT_IN_GROUP) ? full.group(1) : type;
     return new ObjectName(
         typed.group(2), type, Objects.toString(typed.group(3), ""), typed.group(4));
   }
@@ -97,7 +98,7 @@ public record ObjectName(String group, String resource, String namespace, String
         && (resource.equals(stored.resource) || stored.singulars().anyMatch(resource::equals))
         && (group.isEmpty()
             || group.equals(stored.group)
-            || (stored.group.isEmpty() && group.matches("[^.]+|.*\\.k8s\\.io")));
+            || (stored.group.isEmpty() && group.matches(BUILT_IN_GROUP)));
   }
 
   /** Whether this typed name means or contains a stored one, of a type that is rarely deleted. */

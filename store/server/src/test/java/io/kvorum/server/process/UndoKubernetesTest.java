@@ -495,10 +495,28 @@ class UndoKubernetesTest {
   }
 
   @Test
+  void aRunIsIncompleteIfAnotherDeletionOfItsNamespaceHasBegun() throws Exception {
+    createShop();
+    deleteContainer("namespaces/shop", "/shop/");
+    world.intervene(
+        txn -> {
+          if (created(0).contains("namespaces/shop")) {
+            put("namespaces/shop", DELETING, "");
+          }
+          return world.kv.txn(txn);
+        });
+
+    CommandRun run = world.run("undo --kubernetes ns/shop --apply --scratch=" + temp);
+
+    run.error(3);
+    assertThat(run.out()).contains("unsafe /registry/namespaces/shop (Kubernetes is deleting it");
+  }
+
+  @Test
   void aCustomResourceIsFoundByItsShortName() throws Exception {
     createShop();
     String spec =
-        "},'spec':{'group':'example.com','names':{'plural':'widgets','shortNames':['x','wg']}}}";
+        "},'spec':{'group':'example.com','names':{'plural':'widgets','shortNames':['ds','wg']}}}";
     String crd = WIDGET.replace("}}", spec.replace('\'', '"'));
     world.put("/registry/" + CRD, crd);
     world.delete("/registry/example.com/");
@@ -507,7 +525,7 @@ class UndoKubernetesTest {
     world.put("/registry/" + CRD.replace(".com", ".org"), crd.replace(".com", ".org"));
 
     assertThat(world.run("undo --kubernetes wg/shop/w").error(2)).contains("TYPE.GROUP");
-    assertThat(world.run("undo --kubernetes wg.example.com/shop/w").output())
+    assertThat(world.run("undo --kubernetes ds.example.com/shop/w").output())
         .contains("1 to create");
   }
 

@@ -128,7 +128,7 @@ public final class DelCommand extends ClientCommand {
     try {
       for (KeyValue pair; (pair = keys.next()) != null; ) {
         if (pair.getCreateRevision() <= began) {
-          if (previous && (room -= pair.getSerializedSize()) < 0) {
+          if (previous && (room -= pair.getSerializedSize()) < 0 && total.getDeleted() > 0) {
             throw new IOException("this command's heap cannot hold more values for --prev-kv");
           }
           var one = delete(session, new KeyRange(pair.getKey(), ByteString.EMPTY));

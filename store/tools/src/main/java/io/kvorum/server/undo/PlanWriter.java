@@ -22,9 +22,11 @@ import java.net.ConnectException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 
 /**
@@ -44,6 +46,8 @@ final class PlanWriter {
 
   /** Gives the keys that must exist for a change: those of an object's namespace and CRD. */
   private final Function<KeyValue, List<ByteString>> required;
+
+  private final Set<ByteString> containers = new HashSet<>();
 
   /** The revisions of the transactions that are known to have succeeded. */
   final LongSummaryStatistics revisions = new LongSummaryStatistics();
@@ -87,6 +91,17 @@ final class PlanWriter {
       }
     }
     write(batch, true);
+    for (ByteString key : containers) {
+      KeyValue now = read(key);
+      if (now != null && new KubernetesObject(now.getValue()).isDeleting()) {
+        var reason = Optional.of("Kubernetes is deleting it again, with its objects");
+        report.key(Report.Action.UNSAFE, key, reason, List.of());
+      }
+    }
+  }
+
+  private KeyValue read(ByteString key) throws IOException, InterruptedException {
+    return session.keys(new KeyRange(key, ByteString.EMPTY), 0).next();
   }
 
   private void write(List<KeyValue> batch, boolean watch) throws IOException, InterruptedException {
@@ -132,7 +147,7 @@ final class PlanWriter {
         }
       } else if (read && lacksRequired(change)) {
         batch.remove(change);
-        var reason = Optional.of("its namespace or CRD was deleted during this run");
+        var reason = Optional.of("its namespace or CRD is missing");
         report.key(Report.Action.UNSAFE, key.key(), reason, List.of());
       }
     }
@@ -140,7 +155,7 @@ final class PlanWriter {
 
   private boolean lacksRequired(KeyValue change) throws IOException, InterruptedException {
     for (ByteString key : required.apply(change)) {
-      if (session.keys(new KeyRange(key, ByteString.EMPTY), 0).next() == null) {
+      if (read(key) == null) {
         return true;
       }
     }
@@ -154,6 +169,7 @@ final class PlanWriter {
       guard.setKey(change.getKey()).setModRevision(change.getModRevision());
       for (ByteString key : required.apply(change)) {
         txn.addCompareBuilder().setKey(key).setResult(Compare.CompareResult.GREATER).setVersion(0);
+        containers.add(key);
       }
       if (change.getVersion() == 0) {
         txn.addSuccessBuilder().getRequestDeleteRangeBuilder().setKey(change.getKey());
