@@ -2,6 +2,7 @@ package io.kvorum.operator.backup;
 
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupSpec.DeletionPolicy;
 import io.kvorum.operator.crd.KvorumBackupSpec.Type;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
@@ -43,8 +44,11 @@ public final class DeltaIndex {
     }
     List<String> links = entries.keySet().stream().filter(builtOn::contains).toList();
     String index = String.join(" ", entries.values().stream().map(MatchResult::group).toList());
-    String summary = sum.toJson(base.known().artefact().id(), links);
-    return Map.of(ANNOTATION, index, RecordedDeltas.ANNOTATION, summary);
+    String json = sum.toJson(base.known().artefact().id(), links);
+    // A later change of the base's policy must not delete retained deltas.
+    return base.getSpec().deletionPolicy() == DeletionPolicy.RETAIN
+        ? Map.of(ANNOTATION, index, RecordedDeltas.ANNOTATION, json, JobScope.KEEP_DEPENDENTS, "")
+        : Map.of(ANNOTATION, index, RecordedDeltas.ANNOTATION, json);
   }
 
   /** Returns nothing unless the operator has chosen the backup's name. */

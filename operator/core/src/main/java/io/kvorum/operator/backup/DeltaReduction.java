@@ -4,7 +4,6 @@ import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumBackup;
-import io.kvorum.operator.crd.KvorumBackupSpec.DeletionPolicy;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.desired.Names;
@@ -25,7 +24,7 @@ import java.util.stream.Stream;
  *
  * <ol>
  *   <li>They are recorded on the nearest backup before them that keeps its object, usually the full
- *       one. Its deletion later deletes them too, so it must have the same policy and ownership.
+ *       one. They share its deletion, so it must have the same policy and ownership.
  *   <li>Each delta loses its finalizer and its object, unless it has changed since it was read.
  *   <li>After a crash, the record links the remaining objects to the chain, and both steps repeat.
  * </ol>
@@ -84,15 +83,13 @@ public final class DeltaReduction {
 
   private static boolean canRecord(KvorumBackup base, KvorumBackup delta) {
     return isPruned(base)
+        && base.getSpec().deletionPolicy() == delta.getSpec().deletionPolicy()
         && StoredStatus.ownsData(base.known()) == StoredStatus.ownsData(delta.known())
         && RecordedDeltas.of(base).count() < DELTAS_MAX;
   }
 
   private static boolean isPruned(KvorumBackup backup) {
-    return Retention.ours(backup)
-        && Chains.usable(backup)
-        && backup.getSpec().deletionPolicy() == DeletionPolicy.DELETE
-        && Unsupported.in(backup).isEmpty();
+    return Retention.ours(backup) && Chains.usable(backup) && Unsupported.in(backup).isEmpty();
   }
 
   /** Returns the backup whose passes look after the finished ones: a cluster's newest of those. */

@@ -122,10 +122,10 @@ final class Removal {
 
   /** Releases an object whose data stays. Returns false if that data must first be protected from the deletion of its chain. */
   private boolean release() {
-    // An object that came back for a verification is no wish to keep the data.
+    // An object that came back for a verification is no wish to keep the data, unless retained deltas build on it.
     boolean recorded = Retention.ours(pass.seen.backup()) && Provenance.isAdopted(pass.status.build()) && pass.seen.backups().stream().anyMatch(one -> RecordedDeltas.of(one).mayContain(pass.name));
     Optional<KvorumBackup> base = new Chains(pass.seen.backups()).previous(pass.seen.backup())
-        .filter(one -> !recorded && !pass.seen.namespaceEnds() && Retention.ours(one) && !one.getMetadata().getAnnotations().containsKey(JobScope.KEEP_DEPENDENTS));
+        .filter(one -> (!recorded || pass.seen.backup().getMetadata().getAnnotations().containsKey(JobScope.KEEP_DEPENDENTS)) && !pass.seen.namespaceEnds() && Retention.ours(one) && !one.getMetadata().getAnnotations().containsKey(JobScope.KEEP_DEPENDENTS));
     pass.act(base.<BackupAction>map(BackupAction.KeepDependents::new).orElseGet(BackupAction.Release::new));
     pass.requeue = Pass.PROMPT;
     return base.isEmpty();

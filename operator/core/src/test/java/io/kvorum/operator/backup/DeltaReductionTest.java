@@ -311,4 +311,55 @@ final class DeltaReductionTest {
     run("c");
     assertThat(deletable()).containsExactly(old);
   }
+
+  private void retainedRuns(int count) {
+    for (int i = 0; i < count; i++) {
+      String name = "s-" + (2_606_010_000L + revision);
+      take(name, Type.DELTA, DeletionPolicy.RETAIN, Map.of(Names.SCHEDULE, "s"));
+      reduce();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"RETAIN, 4", "DELETE, 5"})
+  void retainedRunsLoseTheirObjectsButNeverTheirData(DeletionPolicy ofFull, int objects) {
+    take("a", Type.FULL, ofFull, Map.of(Names.SCHEDULE, "s"));
+    retainedRuns(12);
+    assertThat(world.backups.keySet()).hasSize(objects);
+    ids.forEach((name, id) -> assertThat(idOf(name)).contains(id));
+
+    run("b");
+    deltas(3);
+    reduce();
+    assertThat(world.backups.keySet()).hasSize(objects + 1);
+    KvorumBackup base =
+        all().stream().filter(one -> RecordedDeltas.of(one).count() > 0).findFirst().orElseThrow();
+    assertThat(base.getSpec().deletionPolicy()).isEqualTo(DeletionPolicy.RETAIN);
+    base.setSpec(
+        new KvorumBackupSpec("c", base.getSpec().type(), null, null, false, DeletionPolicy.DELETE));
+    assertThat(JobScope.cascades(world.observe(base.getMetadata().getName()))).isFalse();
+  }
+
+  @Test
+  void anObjectThatCameBackForAVerificationPassesOnTheProtectionOfRetainedRuns() {
+    run("a");
+    deltas(1);
+    KvorumBackup returned = world.backups.get(tip);
+    run("b");
+    deltas(3);
+    reduce();
+    returned.getMetadata().setUid("another");
+    returned.getMetadata().getAnnotations().put(JobScope.KEEP_DEPENDENTS, "s-2606010003");
+    returned.setSpec(
+        new KvorumBackupSpec("c", Type.DELTA, null, null, false, DeletionPolicy.RETAIN));
+    world.backups.put(delta(2), returned);
+    world.clusterExists = false;
+    world.pass(delta(2));
+    world.delete(delta(2));
+    for (int i = 0; i < 2 && world.removed.isEmpty(); i++) {
+      world.pass(delta(2));
+    }
+    assertThat(world.removed).containsExactly(delta(2));
+    assertThat(JobScope.cascades(world.observe("a"))).isFalse();
+  }
 }
