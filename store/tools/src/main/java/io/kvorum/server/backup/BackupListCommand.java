@@ -55,10 +55,12 @@ public final class BackupListCommand extends RepositoryCommand {
       }
       JsonArray backups = new JsonArray();
       Map<String, Hole> holes = new HashMap<>();
+      Set<String> misdated = new HashSet<>();
       Map<String, String> fullOf = new HashMap<>();
       Set<PublishedBackup> outline = new HashSet<>(listing.backups().reversed().stream().limit(RECENT).toList());
       for (HistoryBackups history : HistoryBackups.group(listing.backups())) {
         holes.putAll(history.isContinuous() ? Hole.in(history) : Map.of());
+        BackupTimes.findMisdated(history, misdated);
         for (List<PublishedBackup> chain : history.chains()) {
           outline.addAll(List.of(chain.getFirst(), chain.getLast()));
           chain.stream().skip(1).filter(_ -> chain.getFirst().manifest().previous().isEmpty()).forEach(delta -> fullOf.put(delta.id(), chain.getFirst().id()));
@@ -74,7 +76,8 @@ public final class BackupListCommand extends RepositoryCommand {
         Optional.ofNullable(fullOf.get(backup.id())).ifPresent(full -> entry.addProperty("full", full));
         Optional<Hole> hole = Optional.ofNullable(holes.get(backup.id()));
         hole.ifPresent(found -> found.addTo(entry));
-        tell(backup.manifest(), hole, problem);
+        Optional.of(backup.id()).filter(misdated::contains).ifPresent(_ -> entry.addProperty("wrongClock", true));
+        tell(backup.manifest(), hole, misdated.contains(backup.id()), problem);
         if (deferred.contains(backup.id())) {
           entry.addProperty("deferred", true);
           tell("  is deleted after its lock has ended");
@@ -94,12 +97,12 @@ public final class BackupListCommand extends RepositoryCommand {
     }
   }
 
-  private void tell(BackupManifest manifest, Optional<Hole> hole, Optional<String> problem) {
+  private void tell(BackupManifest manifest, Optional<Hole> hole, boolean misdated, Optional<String> problem) {
     String previous = manifest.previous().map(before -> "  follows " + before.id()).orElse("");
     String history = manifest.source().history().map(known -> "  history " + known.id()).orElse("");
     tell(
         "%s  %s  %s  revisions %d to %d, %s to %s  %d bytes, %d new  cluster %s%s%s%s", manifest.id(), manifest.type().word(), manifest.completedAt(), manifest.span().fromRevision(),
         manifest.span().toRevision(), manifest.span().fromTime(), manifest.span().toTime(), manifest.bytes(), manifest.newBytes(), manifest.source().clusterId(), history, previous,
-        hole.map(found -> "  HOLE: " + found.text()).orElse("") + problem.map(why -> "  BROKEN: " + why).orElse(""));
+        hole.map(found -> "  HOLE: " + found.text()).orElse("") + (misdated ? "  WRONG CLOCK: some of these times may need --revision" : "") + problem.map(why -> "  BROKEN: " + why).orElse(""));
   }
 }

@@ -58,7 +58,7 @@ final class BackupRun {
   private static final long PAUSE_MILLIS = 500;
 
   /** What a follower may lag, and clocks may differ, when the end of what it has is told as a time. */
-  private static final long TIME_MARGIN_MILLIS = 5_000;
+  static final long TIME_MARGIN_MILLIS = 5_000;
 
   private final Settings settings;
   private final Repository repository;
@@ -343,10 +343,12 @@ final class BackupRun {
     sentBytes.addAndGet(log.sentBytes());
     Instant now = now(begun);
     BackupTimes claimed = times(begun, log, last, hasLeader);
-    BackupTimes times = earlier.map(history -> claimed.checkedAgainst(history, fromIndex, now, hasLeader)).orElse(claimed);
+    BackupTimes times = earlier.map(history -> claimed.checkedAgainst(history, begun, now, hasLeader)).orElse(claimed);
     Optional<PublishedBackup> end = earlier.filter(settings.continuous).map(history -> history.chains().getLast().getLast());
     if (end.isPresent() && (Hole.opens(end.get().manifest().span(), fromIndex, times.from()) || endsInFuture(end.get(), begun))) {
       close(end.get(), running, started, hasLeader);
+      // A misdated backup must not claim the times that the closing delta has just covered.
+      times = Chain.isClearlyAfter(times.from(), now) ? claimed.checkedAgainst(HistoryBackups.containing(repository.backups().backups(), end.get()), begun, now, hasLeader) : times;
     }
     List<BackupManifest.Segment> segments = chain.isPresent() ? List.of() : segments(running);
     Optional<BackupManifest.State> state = chain.isPresent() ? Optional.empty() : Optional.of(state(running));

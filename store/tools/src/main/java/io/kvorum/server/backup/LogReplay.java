@@ -75,7 +75,7 @@ final class LogReplay {
     if (entry.index() != machine.appliedIndex() + 1) {
       throw new IOException("entry " + entry.index() + " follows " + machine.appliedIndex());
     }
-    if (target instanceof Target.AtTime at && entry.index() > misdatedIndex && entry.timeMillis() > at.time().toEpochMilli()) {
+    if (target instanceof Target.AtTime at && entry.index() > Math.max(misdatedIndex, at.earlierIndex()) && entry.timeMillis() > at.time().toEpochMilli()) {
       return false;
     }
     switch (entry.type()) {

@@ -148,7 +148,7 @@ public final class Restoring {
     return switch (target) {
       case Target.Latest _ -> false;
       case Target.AtRevision at -> backup.span().toRevision() >= at.revision();
-      case Target.AtTime at -> backup.span().toIndex() > chain.misdatedIndex() && backup.log().stream().anyMatch(chunk -> chunk.lastTime().isAfter(at.time()));
+      case Target.AtTime at -> backup.span().toIndex() > Math.max(chain.misdatedIndex(), at.earlierIndex()) && backup.log().stream().anyMatch(chunk -> chunk.lastTime().isAfter(at.time()));
     };
   }
 

@@ -40,11 +40,12 @@ import java.util.stream.Stream;
  *   <li>a later backup has more entries, although it ends before that first entry or the time.
  * </ol>
  *
- * <p>A doubt that spans several revisions is a refusal, and any other is a warning.
+ * <p>A doubt that spans several revisions is a refusal, unless {@link NearbyTimes} resolves it. Any
+ * other is a warning.
  */
 public final class TimeCheck {
   /** Followers of releases before 0.6.0 stamped the entries that they forwarded. */
-  private static final long TOLERANCE_MILLIS = 1_000;
+  static final long TOLERANCE_MILLIS = 1_000;
 
   private record Stamp(long index, long millis) {
     boolean isClearlyAfter(long otherMillis) {
@@ -65,6 +66,7 @@ public final class TimeCheck {
   private final Stamp wanted;
   private final Chain chain;
   private final WorkListener work;
+  private final NearbyTimes nearby;
   private Optional<String> doubt = Optional.empty();
   private Optional<String> warning = Optional.empty();
   private int neededBackups;
@@ -90,6 +92,7 @@ public final class TimeCheck {
     this.wanted = new Stamp(0, time.toEpochMilli());
     this.chain = chain;
     this.work = work;
+    this.nearby = new NearbyTimes(wanted.millis());
     this.neededBackups = selection.chain().backups().size();
     this.agreed = checkpoint(chain.full());
     this.lastBefore = agreed;
@@ -142,6 +145,8 @@ public final class TimeCheck {
   }
 
   private void readLog() throws IOException {
+    var all = selection.history().backups();
+    all.forEach(backup -> nearby.addBackup(backup.manifest(), chain.backups().contains(backup)));
     highIndex = agreed.index();
     for (int i = 0; i < chain.backups().size(); i++) {
       PublishedBackup backup = chain.backups().get(i);
@@ -157,6 +162,7 @@ public final class TimeCheck {
                     + backup.id()
                     + " cannot be checked: "
                     + unreadable.getMessage());
+        nearby.addEntry(backup.manifest().span().fromIndex() + 1, 0);
         break;
       }
       highIndex = backup.manifest().span().toIndex();
@@ -189,6 +195,7 @@ public final class TimeCheck {
   }
 
   private void visit(Stamp entry, PublishedBackup backup) {
+    nearby.addEntry(entry.index(), entry.millis());
     boolean later = entry.millis() > wanted.millis();
     if (firstLater.isEmpty() && !later) {
       lastBefore = entry;
@@ -264,8 +271,8 @@ public final class TimeCheck {
           && dated.floor(end.millis()).equals(dated.floor(wanted.millis()))) {
         suspect(ahead(end, chain.full()));
         lowIndex = -1;
-        revisions.put(
-            lowIndex, i < first && end.millis() <= wanted.millis() ? span.toRevision() : 0);
+        boolean right = i < first && !end.isClearlyAfter(completedMillis(all.get(i)));
+        revisions.put(lowIndex, right && end.millis() <= wanted.millis() ? span.toRevision() : 0);
       } else if (i > last
           && end.index() > highIndex
           && end.isClearlyAfter(agreed.millis())
@@ -317,7 +324,12 @@ public final class TimeCheck {
     }
     String problem =
         "a restore to " + wanted + " may lack earlier writes or include later ones, because ";
-    if (doubt.isPresent()) {
+    long point = doubt.isPresent() ? nearby.lastIndex() : -1;
+    var target = new Target.AtTime(Instant.ofEpochMilli(wanted.millis()), point);
+    if (point >= chain.misdatedIndex()) {
+      var ends = chain.backups().stream().map(backup -> backup.manifest().span().toIndex());
+      neededBackups = 1 + (int) ends.filter(end -> end < point).count();
+    } else if (doubt.isPresent()) {
       err.println("restore: a clock was wrong; replaying the log to find the revisions in doubt");
       List<Long> unknown =
           Stream.of(lowIndex, highIndex).filter(index -> !revisions.containsKey(index)).toList();
@@ -340,8 +352,7 @@ public final class TimeCheck {
     }
     Chain needed = new Chain(chain.backups().subList(0, neededBackups));
     return new Result(
-        new Selection(
-            needed, selection.target(), selection.history(), selection.unreadableManifests()),
+        new Selection(needed, target, selection.history(), selection.unreadableManifests()),
         doubt.or(() -> warning).map(why -> problem + why + "; use --revision for an exact point"));
   }
 }

@@ -182,4 +182,13 @@ public final class BackupWorld {
             .hashKV(HashKVRequest.newBuilder().setRevision(revision).build())
             .getHash());
   }
+
+  /** Returns the ids that the list marks for a wrong clock. */
+  List<String> misdated() {
+    return run(0, "backup", "list").getAsJsonArray("backups").asList().stream()
+        .map(entry -> entry.getAsJsonObject())
+        .filter(entry -> entry.has("wrongClock"))
+        .map(entry -> entry.get("id").getAsString())
+        .toList();
+  }
 }

@@ -201,6 +201,9 @@ class RestoreTimeTest {
     "no later write is before the time, 10 20 140 120 210 220, 115, 3 to 4",
     "only the backup's own time shows it, 10 20 110 120 210 3820, 250, 6 to 7",
     "the time is after the last backup, 10 20 110 120 210 3820, 900, 6 to 7",
+    "a misdated write can be on either side, 10 20 110 -9e6 210 220, 150, 4 to 5",
+    "so can one from the future, 10 20 9e6 120 210 220, 115, 3 to 4",
+    "the clocks showed the time twice, 10 20 -9e6 12 18 220, 15, 2 to 5",
     "a clock was behind, 10 20 110 -3480 210 220, 115, 4 to 5"
   })
   void anAmbiguousTimeIsRefusedWithTheRevisions(
@@ -218,6 +221,11 @@ class RestoreTimeTest {
   @CsvSource({
     "10 20 110 120 210 220, 150, 5, false",
     "10 20 110 3720 210 220, 15, 2, false",
+    "10 20 110 -9e6 210 220, 15, 2, true",
+    "10 20 -9e6 120 210 220, 50, 3, true",
+    "10 20 110 -9e6 210 220, 205, 5, true",
+    "9e6 20 110 120 210 220, 115, 4, true",
+    "10 9e6 110 -9e6 210 220, 105, 3, true",
     "60 20 110 120 210 220, 115, 4, false",
     "10 20 110.004 110 210 220, 110.002, 3, true"
   })
@@ -227,6 +235,17 @@ class RestoreTimeTest {
     JsonObject result = restore(0, time);
     assertThat(result.get("restoredRevision").getAsLong()).isEqualTo(revision);
     assertThat(result.has("timeWarning")).isEqualTo(warns);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "10 20 110 120 210 220, ''",
+    "10 20 -9e6 120 210 220, b2",
+    "10 20 110 9e6 210 220, b2 b3"
+  })
+  void theListMarksBackupsWithWrongTimes(String times, String marked) throws IOException {
+    stamp(times);
+    assertThat(String.join(" ", world.misdated())).isEqualTo(marked);
   }
 
   @Test

@@ -9,6 +9,8 @@ import io.kvorum.server.duty.FastClock;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -92,6 +94,7 @@ class WrongClockBackupTest {
     write();
     JsonObject last = backup("last", "delta");
 
+    assertThat(world.misdated()).contains("ahead").doesNotContain("first", "before", "last");
     assertRestores(after);
     assertRestores(before);
     restore(2, misdated.time.minus(YEAR));
@@ -158,5 +161,55 @@ class WrongClockBackupTest {
     write();
     backup("last", "delta");
     assertRestores(covered);
+    assertThat(world.misdated()).contains("behind", "last").doesNotContain("first", "second");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"delta, false", "full, true"})
+  void theTimesBeforeWritesFromAClockThatWasBehindAreRestored(String type, boolean checkpoint)
+      throws Exception {
+    write();
+    backup("second", "delta");
+    Write before = write();
+    Write ambiguous = write();
+    clock.jump(YEAR.negated());
+    write();
+    if (checkpoint) {
+      checkpoint();
+      write();
+    }
+    backup("behind", type);
+    assertRestores(before);
+    clock.jump(YEAR);
+    write();
+    backup("last", "delta");
+    assertRestores(before);
+    restore(2, ambiguous.time);
+  }
+
+  @Test
+  void anIdleClusterTakesOnlyOneFullBackupAfterAClockThatWasAhead() throws Exception {
+    clock.jump(YEAR);
+    long revision = write().revision;
+    checkpoint();
+    backup("ahead", "full");
+    clock.jump(YEAR.negated());
+    assertThat(backup("corrected", "delta").get("type").getAsString()).isEqualTo("full");
+    for (int i = 0; i < 2; i++) {
+      clock.jump(Duration.ofHours(1));
+      assertThat(backup("idle" + i, "delta").get("type").getAsString()).isEqualTo("delta");
+    }
+    var softly = new SoftAssertions();
+    for (String pruned : List.of("first", "ahead")) {
+      world.run(0, "backup", "delete", "--id=" + pruned, "--cascade");
+      clock.jump(Duration.ofHours(1));
+      JsonObject full = backup("full-without-" + pruned, "full");
+      clock.jump(Duration.ofHours(1));
+      JsonObject delta = backup("delta-without-" + pruned, "delta");
+      softly.assertThat(full.get("hole")).isNull();
+      softly.assertThat(delta.get("type").getAsString()).isEqualTo("delta");
+    }
+    softly.assertAll();
+    assertRestores(new Write(revision, clock.instant().minusSeconds(600)));
   }
 }

@@ -20,8 +20,12 @@ public sealed interface Target {
     }
   }
 
-  /** With everything that was committed up to that time, and nothing that was later. */
-  record AtTime(Instant time) implements Target {
+  /** With everything that was committed up to that time, and nothing that was later. The entries up to {@code earlierIndex} are earlier, whatever their own times say. */
+  record AtTime(Instant time, long earlierIndex) implements Target {
+    public AtTime(Instant time) {
+      this(time, 0);
+    }
+
     @Override
     public String toString() {
       return "time " + time;
