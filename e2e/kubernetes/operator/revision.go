@@ -11,7 +11,7 @@ import (
 
 const (
 	servedRevision = "kvorum.io/served-revision"
-	forceHint      = "force the change: kubectl "
+	forceHint      = "force the change: kubectl kvorum "
 	poolLabel      = "e2e.kvorum.io/pool"
 )
 
@@ -236,7 +236,7 @@ func (d deployed) forceAnotherPool() error {
 			return fmt.Errorf("%s has the change before it was forced", name)
 		}
 	}
-	if _, err := d.ctl(strings.Fields(command)...); err != nil {
+	if _, err := d.plugin(strings.Fields(command)...); err != nil {
 		return err
 	}
 	return d.proven()

@@ -1,5 +1,6 @@
 package io.kvorum.operator.desired;
 
+import io.kvorum.client.ShellWords;
 import io.kvorum.operator.crd.KvorumCluster;
 
 /** Writes commands for people to paste, which refuse any cluster but the one that they are for. */
@@ -29,13 +30,9 @@ public final class AdvisedCommand {
         : plugin(cluster, "client") + " disarm NOSPACE";
   }
 
-  /** Sets an annotation, or removes it if it is empty. The API server refuses another UID. */
+  /** Sets an annotation, or removes it if it is empty. */
   public static String annotate(KvorumCluster cluster, String key, String value) {
-    var meta = cluster.getMetadata();
-    var patch = KubernetesJson.mapper().createObjectNode();
-    var metadata = patch.putObject("metadata").put("uid", meta.getUid());
-    metadata.putObject("annotations").put(key, value.isEmpty() ? null : value);
-    return "kubectl -n %s patch kvc %s --type=merge -p '%s'"
-        .formatted(meta.getNamespace(), meta.getName(), patch.toString().replace("'", "'\\''"));
+    String change = key + (value.isEmpty() ? "-" : "=" + value);
+    return plugin(cluster, "annotate") + " " + ShellWords.quote(change);
   }
 }

@@ -87,7 +87,7 @@ public final class ExistingData {
           "the PVCs "
               + names(filled)
               + " hold the data of different clusters; delete those that you do not want, or "
-              + setAside());
+              + setAside(situation));
     }
     return adoptable(situation, used, filled);
   }
@@ -141,13 +141,13 @@ public final class ExistingData {
   }
 
   /** Tells the user about {@link #unused} PVCs. */
-  public static String describeUnused(List<Volume> unused) {
+  public static String describeUnused(Situation situation) {
     return "the PVCs "
-        + names(unused)
+        + names(unused(situation))
         + " hold the data of another cluster of this name, which this cluster does not serve; to"
         + " use that data, delete this KvorumCluster and its own PVCs and create it again;"
         + " otherwise delete those PVCs, or "
-        + setAside();
+        + setAside(situation);
   }
 
   /** Returns a PVC that is recorded as in use by this cluster and has no KvorumMember. */
@@ -244,7 +244,7 @@ public final class ExistingData {
             + " were kept from an earlier cluster of this name; to continue with one of them,"
             + " create this KvorumCluster again with bootstrap.volumeClaim; to start empty, create"
             + " it again with bootstrap.empty, delete the PVCs, or "
-            + setAside());
+            + setAside(situation));
   }
 
   private static Finding adoptable(
@@ -268,8 +268,8 @@ public final class ExistingData {
             .toList());
   }
 
-  private static String setAside() {
-    return "set them aside with kubectl label pvc NAME " + Names.CLUSTER + "-";
+  private static String setAside(Situation situation) {
+    return "for each, run " + AdvisedCommand.plugin(situation.cluster(), "exclude-pvc") + " PVC";
   }
 
   private static String names(List<Volume> volumes) {

@@ -79,12 +79,9 @@ public final class MemberDiagnosis {
 
   /** Returns the next step for a member that refuses its data directory. */
   public static String refusalRemedy(Situation situation, MemberView member) {
-    String command =
-        member.voter(member.listed().isPresent())
-            ? AdvisedCommand.plugin(situation.cluster(), "replace")
-            : "kubectl -n " + situation.cluster().getMetadata().getNamespace() + " delete kvm";
+    String verb = member.voter(member.listed().isPresent()) ? "replace" : "delete-member";
     return "correct what its log names, or run %s %s, which keeps the volume"
-        .formatted(command, member.name());
+        .formatted(AdvisedCommand.plugin(situation.cluster(), verb), member.name());
   }
 
   private static String notReady(Situation situation, MemberView member, PodState pod) {

@@ -271,15 +271,9 @@ public record RevisionTrials(
                 + "; until a member has served with it, all other pods, agents and Jobs get the"
                 + " last revision that served, with version "
                 + trial.servedVersion()
-                + "; only if the old revision cannot run, force the change: kubectl annotate"
-                + " --overwrite -n "
-                + metadata.getNamespace()
-                + " kvorumcluster "
-                + metadata.getName()
-                + " "
-                + RevisionRecord.FORCE
-                + "="
-                + trial.forceToken();
+                + "; only if the old revision cannot run, force the change: "
+                + AdvisedCommand.annotate(
+                    situation.cluster(), RevisionRecord.FORCE, trial.forceToken());
     boolean pulling =
         situation
             .member(trial.member())

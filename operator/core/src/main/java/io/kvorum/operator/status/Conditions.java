@@ -145,7 +145,7 @@ final class Conditions {
       List<MemberView> started = situation.members().stream().filter(member -> member.pod().isPresent() && member.answer().isEmpty()).toList();
       return changing("Bootstrapping", joined("the cluster has not started yet", bootstrapping(progress)), NextSteps.ofMembers(situation, started, change));
     } else if (ExistingData.arrivedLate(situation)) {
-      return because("UnusedVolumes", Explanation.of(ExistingData.describeUnused(ExistingData.unused(situation)), change));
+      return because("UnusedVolumes", Explanation.of(ExistingData.describeUnused(situation), change));
     } else if (split.isPresent()) {
       return because("SplitBrain", split.get().message(), "follow the condition OperatorAttention");
     } else if (!situation.quorumAvailable()) {
@@ -453,7 +453,7 @@ final class Conditions {
     } else if (!beyondRepair().isEmpty()) {
       set("OperatorAttention", Status.TRUE, "InterventionNeeded", beyondRepair());
     } else if (!ExistingData.unused(situation).isEmpty()) {
-      set("OperatorAttention", Status.TRUE, "InterventionNeeded", ExistingData.describeUnused(ExistingData.unused(situation)));
+      set("OperatorAttention", Status.TRUE, "InterventionNeeded", ExistingData.describeUnused(situation));
     } else {
       set("OperatorAttention", Status.FALSE, "None", "");
     }

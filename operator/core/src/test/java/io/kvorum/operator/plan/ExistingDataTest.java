@@ -94,13 +94,15 @@ class ExistingDataTest {
                 0,
                 volume(0, State.LIVE, 7, BootstrapMatch.SAME),
                 volume(0, State.RETAINED, 8, BootstrapMatch.SAME)))
-        .contains("data-c-0-a7, data-c-0-a8", "different clusters");
+        .contains("data-c-0-a7, data-c-0-a8", "different clusters")
+        .containsPattern("--fingerprint=\\w{8} exclude-pvc c PVC");
   }
 
   @Test
   void aRestoredClusterDoesNotSettleForAnotherClustersVolumes() {
     assertThat(question(fresh(), 9, volume(0, State.RETAINED, 7, BootstrapMatch.SAME)))
-        .contains("waits for that cluster's PVCs");
+        .contains("waits for that cluster's PVCs")
+        .containsPattern("--fingerprint=\\w{8} annotate c kvorum.io/cluster-id-");
   }
 
   @Test

@@ -88,6 +88,8 @@ class RefusedDataTest {
             ""));
     assertThat(removes(stopped(scene, 2, LONG_AGO, FATAL + "failed to start\"}"))).isTrue();
     assertThat(removes(stopped(scene, 2, LONG_AGO, REFUSED))).isFalse();
+    assertThat(scene.written().condition("OperatorAttention").orElseThrow().message())
+        .containsPattern("--fingerprint=\\w{8} delete-member c c-2");
   }
 
   @ParameterizedTest

@@ -150,7 +150,7 @@ class AdoptionHistoriesTest {
 
     assertThat(history.world.members).isEmpty();
     assertThat(attention(history.world))
-        .contains("waits for that cluster's PVCs", "patch kvc c", "\"kvorum.io/cluster-id\":null");
+        .contains("waits for that cluster's PVCs", "annotate c kvorum.io/cluster-id-");
   }
 
   @Test

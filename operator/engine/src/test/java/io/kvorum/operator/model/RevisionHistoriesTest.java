@@ -301,7 +301,7 @@ class RevisionHistoriesTest {
 
   private void forceAsTheStatusSays() {
     Matcher command =
-        Pattern.compile("kubectl annotate .* (kvorum.io/force-revision)=(\\w+)")
+        Pattern.compile("--fingerprint=\\w{8} annotate c (kvorum.io/force-revision)=(\\w+)")
             .matcher(condition("RevisionProven").message());
     assertThat(command.find()).isTrue();
     world.cluster.getMetadata().setAnnotations(Map.of(command.group(1), command.group(2)));

@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -184,6 +185,28 @@ public final class Plugin {
       @Option(names = "--keep-volume", description = "Keep the old volume; the cluster never uses it again.") boolean keepVolume)
       throws InterruptedException {
     return ask(cluster, "replace", operation().replaceMember(new KvorumOperationSpec.ReplaceMember(member, keepVolume)));
+  }
+
+  @Command(name = "delete-member", description = "Deletes a KvorumMember, so that the operator replaces it. Unlike replace, it accepts a learner.", mixinStandardHelpOptions = true)
+  void deleteMember(@Parameters(paramLabel = "CLUSTER") String cluster, @Parameters(paramLabel = "MEMBER") String member) {
+    edit(cluster, edits -> edits.deleteMember(member), "deletion of " + member + " requested");
+  }
+
+  @Command(name = "exclude-pvc", description = "Makes the cluster ignore a PVC that no member uses. The PVC keeps its data.", mixinStandardHelpOptions = true)
+  void excludePvc(@Parameters(paramLabel = "CLUSTER") String cluster, @Parameters(paramLabel = "PVC") String claim) {
+    edit(cluster, edits -> edits.exclude(claim), claim + " excluded");
+  }
+
+  @Command(description = "Sets an annotation of a cluster, or removes it with KEY-.", mixinStandardHelpOptions = true)
+  void annotate(@Parameters(paramLabel = "CLUSTER") String cluster, @Parameters(paramLabel = "KEY=VALUE") String change) {
+    edit(cluster, edits -> edits.annotate(change), cluster + " annotated");
+  }
+
+  private void edit(String cluster, Consumer<ClusterEdits> change, String done) {
+    try (Objects objects = objects()) {
+      change.accept(new ClusterEdits(cluster(objects, cluster), objects.client()));
+      out().println(done);
+    }
   }
 
   @Command(description = "Releases unused disk space, one member at a time.", mixinStandardHelpOptions = true)

@@ -93,8 +93,11 @@ class PluginTest {
     for (KvorumCluster other : List.of(namesake, restored)) {
       assertThat(paste(AdvisedCommand.plugin(other, "recover") + " --acknowledge-data-loss --no-wait")).isOne();
       assertThat(paste(AdvisedCommand.plugin(other, "promote") + " --force --no-wait")).isOne();
+      assertThat(paste(AdvisedCommand.annotate(other, "kvorum.io/cluster-id", ""))).isOne();
+      assertThat(paste(AdvisedCommand.plugin(other, "exclude-pvc") + " data-main-1")).isOne();
+      assertThat(paste(AdvisedCommand.plugin(other, "delete-member") + " main-1")).isOne();
     }
-    assertThat(err.toString().lines()).hasSize(4).allMatch(line -> line.contains("printed for another cluster"));
+    assertThat(err.toString().lines()).hasSize(10).allMatch(line -> line.contains("printed for another cluster"));
     assertThat(asked).isEmpty();
 
     assertThat(paste(AdvisedCommand.plugin(cluster(), "promote") + " --force --no-wait")).isZero();
