@@ -48,6 +48,8 @@ record UndoArguments(List<String> words, List<String> rest, Clock clock) {
   List<String> inJob(List<String> added) {
     List<String> command = new ArrayList<>(List.of("kvorum"));
     words.stream().filter(word -> !word.startsWith(SOURCE)).map(this::pinned).forEach(command::add);
+    // That plan has ended with its Job, and undo would refuse it in a new preview.
+    command.removeIf(word -> word.startsWith("--plan=") && !has("--apply"));
     command.addAll(added);
     command.addAll(rest);
     return command;

@@ -31,6 +31,15 @@ class UndoArgumentsTest {
 
   @ParameterizedTest
   @CsvSource({
+    "a --plan=/scratch/p --rev=5, a --rev=5",
+    "a --plan=/scratch/p --apply, a --plan=/scratch/p --apply",
+  })
+  void aNewPreviewIgnoresThePlanOfAnEarlierJob(String words, String passed) {
+    assertThat(String.join(" ", typed(words).inJob(List.of()))).isEqualTo("kvorum undo " + passed);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
     "a --time 20m --from-backup monday, a --time=2026-01-02T11:40:00Z --added",
     "--time=11:07 -- --time=1h, --time=2026-01-02T10:07:00Z --added -- --time=1h",
   })
