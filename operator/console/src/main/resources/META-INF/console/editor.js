@@ -133,7 +133,7 @@ export function bringBack(app, path, key, revision, done) {
       try {
         const conflicts = await app.api.post(`${path}/undo`, { key, revision, hash: plan.data?.hash });
         if (conflicts.length) {
-          throw new Error(`The objects are back, except those that another client created first: ${conflicts.map((one) => line(one)).join(', ')}`);
+          throw new Error(`These objects were not written, because another client created them first, or deleted their namespace or CRD: ${conflicts.map((one) => line(one)).join(', ')}`);
         }
       } catch (error) {
         await plan.refresh();

@@ -15,7 +15,7 @@ import java.util.Locale;
 import java.util.zip.CRC32C;
 
 /** Plans the return of a deleted Kubernetes object from the live history, as kvorum undo does. */
-record ObjectUndo(long revision, List<ObjectPlanner.Step> steps) {
+record ObjectUndo(ByteString registry, long revision, List<ObjectPlanner.Step> steps) {
   private static final int SELECTION_MEBIBYTES_MAX = 16;
 
   /** The server closes a connection that is idle for a minute. */
@@ -40,7 +40,8 @@ record ObjectUndo(long revision, List<ObjectPlanner.Step> steps) {
       long at = selection.beforeDeletion(deleted - 1, false, it -> reader.pair(key, it));
       KeyStream old = selection.narrow(reader.all(registry, at, deadline));
       var planner = new ObjectPlanner(registry, SELECTION_MEBIBYTES_MAX);
-      return new ObjectUndo(at, planner.run(old, reader.all(registry, 0, deadline), _ -> false));
+      return new ObjectUndo(
+          registry, at, planner.run(old, reader.all(registry, 0, deadline), _ -> false));
     } catch (IOException | IllegalArgumentException refused) {
       throw ConsoleException.badRequest(refused.getMessage());
     } catch (InterruptedException stopped) {

@@ -6,6 +6,7 @@ import com.google.protobuf.TextFormat;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Calls;
+import io.kvorum.client.ObjectName;
 import io.kvorum.client.registration.BlockingCalls;
 import io.kvorum.client.registration.InstanceAdmin;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
@@ -66,7 +67,7 @@ final class StoreChanges {
     return ifUnchanged(
         key,
         revision,
-        RequestOp.newBuilder().setRequestPut(put),
+        txn(RequestOp.newBuilder().setRequestPut(put)),
         revision == 0 ? "created" : "edited");
   }
 
@@ -80,12 +81,15 @@ final class StoreChanges {
     return ifUnchanged(
         key,
         revision,
-        RequestOp.newBuilder().setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key)),
+        txn(
+            RequestOp.newBuilder()
+                .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key))),
         "deleted");
   }
 
   /**
-   * Brings back a Kubernetes object, and returns the keys that another client has created first.
+   * Brings back a Kubernetes object, and returns the keys that another client has created first, or
+   * whose namespace or CRD is gone again.
    *
    * @param body has {@code key}, the {@code revision} of its deletion and the preview's {@code
    *     hash}
@@ -100,8 +104,12 @@ final class StoreChanges {
     List<Responses.Bytes> conflicts = new ArrayList<>();
     for (KeyValue pair : plan.creations()) {
       var put = PutRequest.newBuilder().setKey(pair.getKey()).setValue(pair.getValue());
+      var txn = txn(RequestOp.newBuilder().setRequestPut(put));
+      for (ByteString key : ObjectName.of(plan.registry(), pair).requiredKeys(plan.registry())) {
+        txn.addCompareBuilder().setKey(key).setResult(Compare.CompareResult.GREATER).setVersion(0);
+      }
       try {
-        ifUnchanged(pair.getKey(), 0, RequestOp.newBuilder().setRequestPut(put), "brought back");
+        ifUnchanged(pair.getKey(), 0, txn, "brought back");
       } catch (ConsoleException e) {
         if (e.status() != HttpURLConnection.HTTP_CONFLICT) {
           throw e;
@@ -190,19 +198,20 @@ final class StoreChanges {
     return new Changed(Long.toString(response.getHeader().getRevision()));
   }
 
-  private Changed ifUnchanged(
-      ByteString key, long revision, RequestOp.Builder change, String verb) {
+  private static TxnRequest.Builder txn(RequestOp.Builder change) {
+    return TxnRequest.newBuilder().addSuccess(change);
+  }
+
+  private Changed ifUnchanged(ByteString key, long revision, TxnRequest.Builder txn, String verb) {
     TxnResponse response =
         send(
             KVGrpc.getTxnMethod(),
-            TxnRequest.newBuilder()
-                .addCompare(
+            txn.addCompare(
                     Compare.newBuilder()
                         .setKey(key)
                         .setTarget(Compare.CompareTarget.MOD)
                         .setResult(Compare.CompareResult.EQUAL)
                         .setModRevision(revision))
-                .addSuccess(change)
                 .build());
     if (!response.getSucceeded()) {
       throw new ConsoleException(

@@ -445,6 +445,26 @@ class ConsoleServerTest {
   }
 
   @Test
+  void anUndoWritesNothingIntoANamespaceThatIsDeletedAgain() throws Exception {
+    authorizer.give("ann", shop, ConsolePermission.KEYS, ConsolePermission.EDIT);
+    var keys = new FakeDeletedNamespace();
+    try (FakeMember member = new FakeMember(false, List.of(keys.bindService()))) {
+      source.members = List.of(member.endpoint());
+      serve(true, false);
+      String key = Base64.getUrlEncoder().encodeToString(FakeDeletedNamespace.KEY.toByteArray());
+      String preview = "undo?revision=9&key=" + key;
+      assertThat(status(preview, "ann", "")).isEqualTo(200);
+      String hash = found("clusters/shop/kv/" + preview, "ann-token").path("hash").asText();
+      var body = JSON.createObjectNode().put("key", key).put("revision", 9).put("hash", hash);
+
+      var skipped = post("clusters/shop/kv/undo", "ann-token", body.toString());
+
+      assertThat(keys.written).containsExactly(FakeDeletedNamespace.KEY);
+      assertThat(skipped.body()).contains("configmaps/shop/a");
+    }
+  }
+
+  @Test
   void aChangeNeverRunsAsTheOperator() throws Exception {
     authorizer.give("ann", shop, ConsolePermission.KEYS, ConsolePermission.EDIT);
     try (FakeMember member = new FakeMember(true)) {
