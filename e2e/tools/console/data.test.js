@@ -332,7 +332,11 @@ test('a deleted namespace, CRD and object come back', { timeout: 280_000 }, asyn
   }
 
   await deleteAndChoose(widget, []);
-  await call('kv/compaction', { revision: (await write(others[1])).header.revision });
+  // An earlier compaction could reach the page's second read of the key, which would remove the button.
+  await page.route(/\/undo\?/, async (route) => {
+    await call('kv/compaction', { revision: (await write(others[1])).header.revision });
+    await route.continue();
+  });
   await press('Bring back…');
   await says(dialog, 'which can also read backups');
 });
