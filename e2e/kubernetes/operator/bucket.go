@@ -25,8 +25,8 @@ func (w *world) s3(args ...string) error {
 	return suite.ErrorOf(suite.Output(cmd))
 }
 
-func (w *world) startBucket() (bucket, error) {
-	b := bucket{dir: filepath.Join(w.run, "s3")}
+func (w *world) startBucket(name string) (bucket, error) {
+	b := bucket{dir: filepath.Join(w.run, "s3-"+name)}
 	if err := w.s3("build"); err != nil {
 		return b, err
 	}
@@ -72,27 +72,34 @@ metadata: {name: bucket-ca, namespace: NAMESPACE}
 data: {ca.crt: "CA_VALUE"}
 `
 
+// grant creates the Secrets that the destination names.
+func (b bucket) grant(d deployed) error {
+	ca, err := os.ReadFile(b.values["S3_CA_FILE"])
+	if err != nil {
+		return err
+	}
+	return d.apply(strings.NewReplacer("NAMESPACE", d.namespace, "KEY_ID_VALUE", b.values["AWS_ACCESS_KEY_ID"], "KEY_VALUE", b.values["AWS_SECRET_ACCESS_KEY"],
+		"CA_VALUE", base64.StdEncoding.EncodeToString(ca)).Replace(bucketYaml))
+}
+
+func (b bucket) destination() string {
+	return fmt.Sprintf("destination: {s3: {bucket: %s, prefix: a/shop, endpoint: '%s', region: %s, pathStyle: true, credentialsSecretRef: bucket, caSecretRef: bucket-ca}}",
+		b.values["S3_BUCKET"], b.values["S3_ENDPOINT"], b.values["AWS_REGION"])
+}
+
 // backupS3 takes a backup into a bucket of a real S3-compatible server behind TLS, restores it from there, and deletes it with its object.
 func backupS3(w *world) error {
 	d := w.shop()
-	b, err := w.startBucket()
+	b, err := w.startBucket(d.namespace)
 	if err != nil {
 		return err
 	}
 	defer w.s3("stop", b.dir)
-	authority, err := os.ReadFile(b.values["S3_CA_FILE"])
-	if err != nil {
-		return err
-	}
-	err = w.apply(strings.NewReplacer("NAMESPACE", d.namespace, "KEY_ID_VALUE", b.values["AWS_ACCESS_KEY_ID"], "KEY_VALUE", b.values["AWS_SECRET_ACCESS_KEY"],
-		"CA_VALUE", base64.StdEncoding.EncodeToString(authority)).Replace(bucketYaml))
-	if err != nil {
+	if err := b.grant(d); err != nil {
 		return err
 	}
 	begin := time.Now()
-	destination := fmt.Sprintf("destination: {s3: {bucket: %s, prefix: a/shop, endpoint: '%s', region: %s, pathStyle: true, credentialsSecretRef: bucket, caSecretRef: bucket-ca}}",
-		b.values["S3_BUCKET"], b.values["S3_ENDPOINT"], b.values["AWS_REGION"])
-	if err := d.take("in-s3", "verify: true, deletionPolicy: Delete, "+destination); err != nil {
+	if err := d.take("in-s3", "verify: true, deletionPolicy: Delete, "+b.destination()); err != nil {
 		return err
 	}
 	taken, err := d.backupPhase("in-s3", 4*time.Minute, "Verified")

@@ -33,6 +33,7 @@ func undoFromBackups(w *world) error {
 	return suite.InOrder(
 		m.prints(undo, "6 to create"),
 		m.holds(nil), m.paste, m.holds(m.keys), m.paste, m.holds(nil),
+		m.warnsOfCompaction,
 		m.prints("history shop app/ --prefix --since 1h", "app/saved/0000", "app/later/0002", "DELETE"),
 		m.prints("undo shop app/ --prefix --from-backup first", "3 to create"),
 		m.paste, m.holds(m.keys[3:]),
@@ -49,7 +50,7 @@ func (m *mistake) commit() error {
 		func() error { return m.createShop("networkPolicy: {enabled: true}") },
 		func() error { return m.fill("app/saved", 3) },
 		func() error { return m.take("first", "type: Full") },
-		func() error { return suite.ErrorOf(m.backupPhase("first", 4*time.Minute, "Completed")) },
+		m.awaitBackup,
 		func() error { return m.fill("app/later", 3) },
 		func() (err error) { m.keys, err = m.content(); return err },
 		func() error {
@@ -62,6 +63,29 @@ func (m *mistake) commit() error {
 				return suite.ErrorOf(c.Compact(ctx, m.good+1))
 			})
 		})
+}
+
+// awaitBackup also waits for the cluster's status, in which the plugin looks for backups.
+func (m *mistake) awaitBackup() error {
+	if _, err := m.backupPhase("first", 4*time.Minute, "Completed"); err != nil {
+		return err
+	}
+	return m.tool("kubectl", m.words("wait kvc/shop --for=jsonpath={.status.backup.lastRevision} --timeout=2m")...)
+}
+
+// warnsOfCompaction checks that the live history alone does not pass for the whole one.
+func (m *mistake) warnsOfCompaction() error {
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, m.pluginPath(), m.words("history shop app/ --prefix")...)
+	cmd.Env = m.env()
+	out, err := cmd.CombinedOutput()
+	for _, want := range []string{"a compaction has removed the changes before", "add --from-backup\n"} {
+		if err != nil || !strings.Contains(string(out), want) {
+			return fmt.Errorf("history printed %q without %q: %v", out, want, err)
+		}
+	}
+	return nil
 }
 
 func (m *mistake) words(command string) []string {
@@ -82,12 +106,30 @@ func (m *mistake) prints(command string, wanted ...string) func() error {
 	}
 }
 
-func (m *mistake) paste() error {
-	_, command, found := strings.Cut(m.printed, "  kubectl kvorum -n "+m.namespace)
-	if !found || strings.Contains(command, "=/") {
-		return fmt.Errorf("there is no command without paths of the pod in %q", m.printed)
+func (m *mistake) refuses(command, reason string) func() error {
+	return func() error {
+		if out, err := m.plugin(m.words(command)...); err == nil || !strings.Contains(err.Error(), reason) {
+			return fmt.Errorf("%s printed %q, and did not fail with %q: %v", command, out, reason, err)
+		}
+		return nil
 	}
-	return m.prints(strings.TrimSpace(command), "Done.")()
+}
+
+func (m *mistake) printedCommand() (string, error) {
+	_, rest, found := strings.Cut(m.printed, "  kubectl kvorum -n "+m.namespace)
+	command, _, _ := strings.Cut(rest, "\n")
+	if !found || strings.Contains(strings.Replace(command, "--plan=/", "", 1), "=/") {
+		return "", fmt.Errorf("there is no command without paths of the pod in %q", m.printed)
+	}
+	return strings.TrimSpace(command), nil
+}
+
+func (m *mistake) paste() error {
+	command, err := m.printedCommand()
+	if err != nil {
+		return err
+	}
+	return m.prints(command, "Done.")()
 }
 
 func (m *mistake) holds(want []string) func() error {

@@ -87,7 +87,7 @@ func All() []Group {
 		}},
 		{"undo", 1, 420 * time.Second, [][][]string{
 			{{"install-operator"}},
-			{{"chains"}, {"undo"}},
+			{{"chains", "advice"}, {"undo"}, {"undo-bucket"}},
 		}},
 		{"slow-members", 1, 420 * time.Second, [][][]string{
 			{{"install-operator"}},
