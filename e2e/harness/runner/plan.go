@@ -304,7 +304,7 @@ func scenarioGroups(s settings) []step {
 			group := scenarios(s, "operator-"+g.Name, g.Name)
 			// Its network has no internet access, so it must need everything that it would download.
 			group.run, group.nodes, group.cores = group.run+" -isolated", false, 1
-			if g.Name == "backups" {
+			if g.Name == "backups" || g.Name == "undo" {
 				group.needs = append([]string{"s3-server"}, group.needs...)
 			}
 			if g.Name == "rollouts-4" {
