@@ -142,6 +142,7 @@ var rules = append([]rule{
 		[]change{edit("version: 0.1.0, storage: {size: 2Gi}", "version: 0.1.0, storage: {size: 1Gi}")},
 		[]change{edit("version: 0.1.0, storage: {size: 1Gi}", "version: 0.1.0, storage: {size: 2Gi}"), edit("version: 0.1.0, storage: {size: 1Gi}", "version: 0.1.0, storage: {size: 1024Mi}"),
 			edit("version: 0.1.0, storage: {size: 1Gi, storageClassName: a}", "version: 0.1.0, storage: {size: 1Gi, storageClassName: b}")}},
+	{"quotaBytes must be at least 64Mi", additions("quotaBytes: 63Mi"), additions("quotaBytes: 64Mi")},
 	{"storage.size must be at least 64Mi",
 		[]change{cluster("version: 0.1.0, storage: {size: 63Mi}")},
 		[]change{cluster("version: 0.1.0, storage: {size: 64Mi}")}},
