@@ -311,6 +311,7 @@ test('a deleted namespace, CRD and object come back', { timeout: 280_000 }, asyn
   await press('Bring back…');
   await previews('configmaps/shop/orphan', 'unsafe its owner is gone');
   const { header } = await write('roles/shop/raced');
+  await says(dialog, 'Objects to create: 4.');
   await press('Bring back');
   await says(dialog, 'the objects differ from the preview');
   await previews('roles/shop/raced', 'exists');

@@ -123,7 +123,8 @@ export function bringBack(app, path, key, revision, done) {
     { title: 'Note', cell: ({ note }) => foreign(note) },
   ];
   const preview = (found) => html`<p class="muted">This is the state at revision ${count(found.revision)}, before the deletion began. Only objects marked <em>create</em> are written,
-    without admission checks. A StatefulSet gets an empty volume in place of an <em>unsafe</em> PVC.</p>${table('Objects', columns, found.items)}`;
+    without admission checks. A StatefulSet gets an empty volume in place of an <em>unsafe</em> PVC.</p>
+    <p>Objects to create: ${found.items.filter(({ action }) => action === 'create').length}. Those that were deleted earlier are left out, so after several deletions, choose the first.</p>${table('Objects', columns, found.items)}`;
   Dialog.change(app, {
     title: `Bring back ${line(content(key))}`,
     button: 'Bring back',

@@ -6,6 +6,7 @@ import com.google.protobuf.TextFormat;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Calls;
+import io.kvorum.client.KubernetesObject;
 import io.kvorum.client.ObjectName;
 import io.kvorum.client.registration.BlockingCalls;
 import io.kvorum.client.registration.InstanceAdmin;
@@ -116,6 +117,13 @@ final class StoreChanges {
         }
         conflicts.add(KeyValues.bytes(pair.getKey()));
       }
+    }
+    if (conflicts.isEmpty()
+        && !plan.creations().isEmpty()
+        && new KubernetesObject(new KeyReader(store).pair(key(body), 0).getValue()).isDeleting()) {
+      throw new ConsoleException(
+          HttpURLConnection.HTTP_CONFLICT,
+          "Kubernetes is deleting it again; stop what deletes it, and repeat this once it is gone");
     }
     return conflicts;
   }

@@ -461,6 +461,11 @@ class ConsoleServerTest {
 
       assertThat(keys.written).containsExactly(FakeDeletedNamespace.KEY);
       assertThat(skipped.body()).contains("configmaps/shop/a");
+
+      keys.written.clear();
+      keys.terminating = true;
+      assertThat(post("clusters/shop/kv/undo", "ann-token", body.toString()).body())
+          .contains("deleting it again");
     }
   }
 

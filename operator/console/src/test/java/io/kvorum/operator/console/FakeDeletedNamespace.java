@@ -18,6 +18,9 @@ final class FakeDeletedNamespace extends KVGrpc.KVImplBase {
 
   final List<ByteString> written = new CopyOnWriteArrayList<>();
 
+  /** Whether the written keys stay, while the namespace is marked for deletion. */
+  volatile boolean terminating;
+
   @Override
   public void range(RangeRequest request, StreamObserver<RangeResponse> caller) {
     var response = RangeResponse.newBuilder();
@@ -27,6 +30,8 @@ final class FakeDeletedNamespace extends KVGrpc.KVImplBase {
             object(ByteString.copyFromUtf8("/registry/configmaps/shop/a"), "ConfigMap", "a"));
       }
       response.addKvs(object(KEY, "Namespace", "shop"));
+    } else if (terminating && !written.isEmpty()) {
+      response.addKvs(object(KEY, "Namespace", "shop\",\"deletionTimestamp\":\"now"));
     }
     caller.onNext(response.build());
     caller.onCompleted();
@@ -36,7 +41,9 @@ final class FakeDeletedNamespace extends KVGrpc.KVImplBase {
   public void txn(TxnRequest request, StreamObserver<TxnResponse> caller) {
     // An undo compares only with 0, which is the version and the revision of a missing key.
     boolean holds =
-        request.getCompareList().stream().allMatch(it -> it.getResult() == CompareResult.EQUAL);
+        terminating
+            || request.getCompareList().stream()
+                .allMatch(it -> it.getResult() == CompareResult.EQUAL);
     if (holds) {
       written.add(request.getSuccess(0).getRequestPut().getKey());
     }
