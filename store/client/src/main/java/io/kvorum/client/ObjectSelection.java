@@ -53,8 +53,8 @@ public record ObjectSelection(ByteString registry, KeyValue root) {
     boolean container = ObjectName.of(registry, root).isContainer();
     if (container && !chosen && !new KubernetesObject(root.getValue()).isReadable()) {
       throw new IllegalArgumentException(
-          "the object is encrypted, so the start of its deletion is unknown; run kvorum undo with"
-              + " --time or --rev");
+          "the object is encrypted, so the start of its deletion is unknown; preview it with"
+              + " kvorum undo --kubernetes, and for a CRD, give --time or --rev");
     }
     for (KeyValue pair = root;
         pair != null && new KubernetesObject(pair.getValue()).isDeleting(); ) {

@@ -344,7 +344,7 @@ class UndoKubernetesTest {
     world.delete("/registry/events/");
     deleteContainer("namespaces/shop", "/shop/");
     String undo = "undo --kubernetes ns/shop";
-    assertThat(world.run(undo).err()).doesNotContain("earlier");
+    assertThat(world.run(undo).error(0)).doesNotContain("earlier");
     put("namespaces/shop", "", "");
     deleteContainer("namespaces/shop", "/shop/");
     CommandRun second = world.run(undo);
@@ -487,8 +487,8 @@ class UndoKubernetesTest {
 
     CommandRun run = world.run("undo --kubernetes ns/shop --apply --scratch=" + temp);
 
-    assertThat(created(0)).noneMatch(key -> key.contains("shop"));
     assertThat(run.error(3)).contains("6 of the keys");
+    assertThat(created(0)).noneMatch(key -> key.contains("shop"));
     assertThat(run.out())
         .contains("web (its namespace or CRD", "Partly done")
         .doesNotContain("Done");
@@ -539,5 +539,28 @@ class UndoKubernetesTest {
 
     assertThat(run.error(1)).contains("stopped after 1 keys");
     assertThat(run.out()).isEqualTo("1\n/k/a\n" + WIDGET + "\n");
+  }
+
+  @Test
+  void anEncryptedNamespaceThatIsDeletedAgainGetsAWarningAndItsFirstState() throws Exception {
+    String shop = "/registry/namespaces/shop";
+    world.put(shop, ENCRYPTED);
+    long good = world.put("/registry/secrets/shop/s", ENCRYPTED);
+    world.put(shop, ENCRYPTED + "marked");
+    world.delete("/registry/");
+    world.intervene(
+        txn -> {
+          if (!created(0).isEmpty()) {
+            world.put(shop, ENCRYPTED + "marked");
+          }
+          return world.kv.txn(txn);
+        });
+    String undo = "undo --kubernetes ns/shop --scratch=" + temp;
+
+    String warnings = world.runPrinted(world.run(undo).output()).error(0);
+    world.delete("/registry/");
+
+    assertThat(warnings + world.run(undo).error(0))
+        .contains("may be another deletion", "preview with --rev=" + good + "\n");
   }
 }

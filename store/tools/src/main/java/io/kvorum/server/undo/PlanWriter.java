@@ -53,6 +53,7 @@ final class PlanWriter {
   final LongSummaryStatistics revisions = new LongSummaryStatistics();
 
   boolean lostResponse;
+  boolean sawUnreadChange;
   long changes;
 
   PlanWriter(
@@ -96,6 +97,8 @@ final class PlanWriter {
       if (now != null && new KubernetesObject(now.getValue()).isDeleting()) {
         var reason = Optional.of("Kubernetes is deleting it again, with its objects");
         report.key(Report.Action.UNSAFE, key, reason, List.of());
+      } else if (now != null && now.getVersion() > 1 && now.getModRevision() > revisions.getMin()) {
+        sawUnreadChange |= !new KubernetesObject(now.getValue()).isReadable();
       }
     }
   }

@@ -288,10 +288,24 @@ public final class UndoCommand extends ClientCommand {
       warn(
           "objects of this selection were also deleted earlier, and are left out; to see them,"
               + " preview with --rev="
-              + (saved.firstDeletion - 1));
+              + beforeFirstDeletion(selection));
     }
     Source all = saved.at(target, at);
     return new Source(all.name(), at, all.timeMillis(), selection.narrow(all.keys()));
+  }
+
+  /** A given --rev moves back to before a deletion only if the namespace can be read. */
+  private long beforeFirstDeletion(ObjectSelection selection)
+      throws IOException, InterruptedException {
+    long last = saved.firstDeletion - 1;
+    try {
+      return selection.isEncryptedNamespace()
+          ? selection.estimateBeforeDeletion(last, it -> saved.at(target, it).keys())
+          : last;
+    } catch (TooOldException compacted) {
+      warn("the following revision may lie within a deletion, whose start is compacted");
+      return last;
+    }
   }
 
   private Source source(Session origin, KeyRange from, long millis)
@@ -409,6 +423,11 @@ public final class UndoCommand extends ClientCommand {
       throw failed;
     }
     printReverse(writer, before, session, report);
+    if (writer.sawUnreadChange) {
+      warn(
+          "an encrypted namespace or CRD has changed during this run, which may be another"
+              + " deletion; check it with kubectl get");
+    }
     if (!deleted.complete) {
       warn("a compaction may have hidden that a restored key was created and deleted meanwhile");
     }
