@@ -340,7 +340,7 @@ public final class TimeCheck {
         String otherwise =
             chain.last().equals(selection.history().backups().getLast())
                 ? ", or take a newer backup"
-                : ", or name a backup that had the right time with --id";
+                : ", or name a backup that had the right time with --id, or take a newer one";
         throw new IllegalArgumentException(
             problem
                 + doubt.get()

@@ -146,6 +146,8 @@ public final class HistoryCommand extends ClientCommand {
     if (millis != 0 && millis / 1_000 < sinceSecond) {
       return;
     }
+    // Each later change is after --since too, even if a wrong clock has dated it before.
+    sinceSecond = millis != 0 && millis <= clock.millis() ? 0 : sinceSecond;
     found = true;
     String time = PointInTime.format(Instant.ofEpochMilli(millis), clock.getZone());
     var summary = KubernetesObject.summary(event.getKv().getValue());

@@ -139,9 +139,10 @@ final class SavedStore implements AutoCloseable {
     return chain.last().manifest().span().toRevision();
   }
 
-  /** Returns the revision of the last checkpoint before a time, or 1. */
+  /** Returns the revision of the checkpoint that precedes the first one from a time on, or 1. */
   long startBefore(Instant time) {
-    var older = chains.stream().filter(it -> it.full().manifest().span().fromTime().isBefore(time));
+    var older =
+        chains.stream().takeWhile(it -> it.full().manifest().span().fromTime().isBefore(time));
     return older.mapToLong(SavedStore::start).max().orElse(1);
   }
 
@@ -169,16 +170,21 @@ final class SavedStore implements AutoCloseable {
       if (failed.reason() != BackupException.Reason.NOT_FOUND || chains.isEmpty() || !placed) {
         throw failed;
       }
-      try {
-        revision = Source.live("", session, range, revision, millis).revision();
-      } catch (IOException unknown) {
-        throw new IOException(failed.getMessage() + "; " + unknown.getMessage(), unknown);
-      }
-      return at(range, revision);
+      return askMembers(revision, millis, failed.getMessage());
     }
     use(chosen.history());
     Path received = directory.resolve("received");
-    var checked = TimeCheck.run(backups, chosen, id != null, received, err, WorkListener.NONE);
+    TimeCheck.Result checked;
+    try {
+      checked = TimeCheck.run(backups, chosen, id != null, received, err, WorkListener.NONE);
+    } catch (IllegalArgumentException doubt) {
+      Instant end = chosen.history().backups().getLast().manifest().span().toTime();
+      if (own && id == null && millis > end.toEpochMilli()) {
+        return askMembers(0, millis, "only a misdated backup reaches to that time");
+      }
+      throw new IllegalArgumentException(
+          doubt.getMessage() + "; for undo, write --revision as --rev", doubt);
+    }
     checked.warning().ifPresent(warning -> err.println("warning: " + warning));
     chosen = checked.selection();
     Restoring restoring = new Restoring(backups, chosen.chain(), chosen.target(), err);
@@ -190,6 +196,16 @@ final class SavedStore implements AutoCloseable {
     openStore("backup " + id);
     Source found = at(range, view.revision());
     return millis == 0 ? found : new Source(name, found.revision(), millis, found.keys());
+  }
+
+  private Source askMembers(long revision, long millis, String why)
+      throws IOException, InterruptedException {
+    try {
+      revision = Source.live("", session, range, revision, millis).revision();
+    } catch (IOException unknown) {
+      throw new IOException(why + "; " + unknown.getMessage(), unknown);
+    }
+    return at(range, revision);
   }
 
   private void openStore(String name) throws IOException {

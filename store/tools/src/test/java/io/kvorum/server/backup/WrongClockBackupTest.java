@@ -1,15 +1,27 @@
 package io.kvorum.server.backup;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
+import io.kvorum.protocol.etcdserverpb.CompactionRequest;
+import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.server.backup.AgeingCluster.Node;
 import io.kvorum.server.base.Await;
+import io.kvorum.server.cli.ClientCommand;
+import io.kvorum.server.cli.CommandContext;
 import io.kvorum.server.duty.FastClock;
+import io.kvorum.server.undo.HistoryCommand;
+import io.kvorum.server.undo.UndoCommand;
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -211,5 +223,62 @@ class WrongClockBackupTest {
     }
     softly.assertAll();
     assertRestores(new Write(revision, clock.instant().minusSeconds(600)));
+  }
+
+  /** Returns the output of a command that reads the key from the backups. */
+  private String read(Function<CommandContext, ClientCommand> command, String when) {
+    var text = new ByteArrayOutputStream();
+    var out = new PrintStream(text, true, UTF_8);
+    var shell =
+        new CommandContext(InputStream.nullInputStream(), out, out, Map.of(), _ -> List.of());
+    int code =
+        command
+            .apply(shell)
+            .commandLine()
+            .execute(
+                "k",
+                when,
+                "--endpoints=" + node.url,
+                "--scratch=" + temp,
+                "--from-backup=" + temp.resolve("repository"));
+    assertThat(code).as(text.toString(UTF_8)).isZero();
+    return text.toString(UTF_8);
+  }
+
+  @Test
+  void undoFindsATimeAfterTheLastBackupThatAMisdatedOneClaims() throws Exception {
+    clock.jump(YEAR);
+    write();
+    backup("ahead", "delta");
+    clock.jump(YEAR.negated());
+    write();
+    backup("corrected", "delta");
+    Write wanted = write();
+    write();
+
+    assertThat(read(UndoCommand::new, "--time=" + wanted.time))
+        .contains("Source: revision " + wanted.revision + " ");
+  }
+
+  @Test
+  void historySinceATimeKeepsTheWritesAroundAClockThatWasBehind() throws Exception {
+    Write since = write();
+    write();
+    write();
+    backup("second", "delta");
+    clock.jump(YEAR.negated());
+    write();
+    checkpoint();
+    backup("behind", "full");
+    write();
+    clock.jump(YEAR);
+    long last = write().revision;
+    backup("last", "delta");
+    KVGrpc.newBlockingStub(node.channel)
+        .compact(CompactionRequest.newBuilder().setRevision(last).build());
+
+    assertThat(read(HistoryCommand::new, "--since=" + since.time).lines())
+        .filteredOn(line -> line.contains("PUT"))
+        .hasSize(5);
   }
 }

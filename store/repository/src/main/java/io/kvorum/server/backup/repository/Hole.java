@@ -29,6 +29,10 @@ public record Hole(Span before, Span after) {
   }
 
   public String text() {
+    if (after.fromRevision() < before.toRevision()) {
+      return "no backup covers the times between %s and %s, but no revision is missing"
+          .formatted(before.toTime(), after.fromTime());
+    }
     return "no backup covers the writes between revision %d (%s) and revision %d (%s)"
         .formatted(before.toRevision(), before.toTime(), after.fromRevision(), after.fromTime());
   }
