@@ -1,5 +1,6 @@
 package io.kvorum.mvcc;
 
+import io.kvorum.files.FailPoint;
 import io.kvorum.files.WriteGuard;
 import java.util.Optional;
 

@@ -20,7 +20,7 @@ import io.kvorum.client.GoValues;
 import io.kvorum.client.PasswordFile;
 import io.kvorum.client.Redaction;
 import io.kvorum.server.agent.upstream.UpstreamSettings;
-import io.kvorum.server.config.TlsSettings;
+import io.kvorum.server.tls.TlsSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,5 +1,6 @@
 package io.kvorum.server.config;
 
+import io.kvorum.server.tls.TlsSettings;
 import java.time.Duration;
 import java.util.List;
 

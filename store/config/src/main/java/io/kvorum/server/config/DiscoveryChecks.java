@@ -1,5 +1,6 @@
 package io.kvorum.server.config;
 
+import io.kvorum.server.tls.TlsSettings;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;

@@ -3,6 +3,7 @@ package io.kvorum.server.config;
 import io.kvorum.server.base.FeatureLevel;
 import io.kvorum.server.base.Limits;
 import io.kvorum.server.logging.LogSettings;
+import io.kvorum.server.tls.TlsSettings;
 import java.math.BigInteger;
 import java.nio.file.Path;
 import java.time.Duration;

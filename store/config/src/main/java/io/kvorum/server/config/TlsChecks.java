@@ -1,7 +1,7 @@
 package io.kvorum.server.config;
 
 import io.kvorum.server.config.Parsed.Notice;
-import io.kvorum.server.config.TlsSettings;
+import io.kvorum.server.tls.TlsSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -3,6 +3,7 @@ package io.kvorum.server.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.server.logging.LogCapture;
+import io.kvorum.server.tls.TlsSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

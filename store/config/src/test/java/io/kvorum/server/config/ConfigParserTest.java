@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.server.base.Fuzz;
 import io.kvorum.server.base.SmallHeap;
 import io.kvorum.server.logging.Rotation;
+import io.kvorum.server.tls.TlsSettings;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;

@@ -48,8 +48,8 @@ import io.kvorum.protocol.internal.InternalAuthenticateRequest;
 import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.protocol.internal.LogRequestHeader;
 import io.kvorum.server.base.Completion;
-import io.kvorum.server.base.Kernel;
-import io.kvorum.server.base.Proposals;
+import io.kvorum.server.kernel.Kernel;
+import io.kvorum.server.kernel.Proposals;
 import io.kvorum.server.share.Account;
 import java.util.function.BiFunction;
 

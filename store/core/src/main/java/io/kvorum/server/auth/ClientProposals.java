@@ -6,7 +6,7 @@ import io.kvorum.protocol.internal.LogRequestHeader;
 import io.kvorum.protocol.internal.MemberContext;
 import io.kvorum.raft.MembershipChange;
 import io.kvorum.server.base.Completion;
-import io.kvorum.server.base.Proposals;
+import io.kvorum.server.kernel.Proposals;
 
 /** The way into the log for services: each request carries who makes the current call. What is proposed outside of a call is nobody's. */
 public final class ClientProposals implements Proposals {

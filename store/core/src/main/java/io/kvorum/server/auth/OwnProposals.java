@@ -6,7 +6,7 @@ import io.kvorum.protocol.internal.LogRequestHeader;
 import io.kvorum.protocol.internal.MemberContext;
 import io.kvorum.raft.MembershipChange;
 import io.kvorum.server.base.Completion;
-import io.kvorum.server.base.Proposals;
+import io.kvorum.server.kernel.Proposals;
 
 /** The way into the log for what a member does on its own account: it needs no permission. Never to be given to anything that acts for clients. */
 public final class OwnProposals implements Proposals {

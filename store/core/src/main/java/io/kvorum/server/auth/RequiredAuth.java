@@ -10,7 +10,7 @@ import io.kvorum.protocol.etcdserverpb.AuthUserDeleteRequest;
 import io.kvorum.protocol.etcdserverpb.AuthUserGrantRoleRequest;
 import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.server.base.Completion;
-import io.kvorum.server.base.Proposals;
+import io.kvorum.server.kernel.Proposals;
 import io.kvorum.server.logging.Log;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;

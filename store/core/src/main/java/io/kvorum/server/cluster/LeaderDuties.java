@@ -6,7 +6,7 @@ import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.FeatureLevel;
-import io.kvorum.server.base.Proposals;
+import io.kvorum.server.kernel.Proposals;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;

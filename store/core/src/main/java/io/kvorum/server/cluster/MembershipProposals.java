@@ -6,7 +6,7 @@ import io.kvorum.protocol.internal.MemberContext;
 import io.kvorum.raft.MembershipChange;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.Limits;
-import io.kvorum.server.base.Proposals;
+import io.kvorum.server.kernel.Proposals;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;

@@ -9,7 +9,7 @@ import io.kvorum.protocol.internal.MemberContext;
 import io.kvorum.raft.MembershipChange;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.server.base.Completion;
-import io.kvorum.server.base.Kernel;
+import io.kvorum.server.kernel.Kernel;
 import io.kvorum.server.metrics.LabelledCounter;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;

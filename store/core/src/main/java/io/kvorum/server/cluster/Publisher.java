@@ -5,7 +5,7 @@ import io.kvorum.protocol.internal.Attributes;
 import io.kvorum.protocol.internal.ClusterMemberAttrSetRequest;
 import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.server.base.Completion;
-import io.kvorum.server.base.Proposals;
+import io.kvorum.server.kernel.Proposals;
 import io.kvorum.server.logging.Log;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -18,9 +18,9 @@ import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.server.apply.ResponseTooLargeException;
-import io.kvorum.server.base.DamageStatus;
 import io.kvorum.server.base.MemoryErrors;
 import io.kvorum.server.front.OutboundBudget;
+import io.kvorum.server.kernel.DamageStatus;
 import java.util.concurrent.CompletableFuture;
 
 /**

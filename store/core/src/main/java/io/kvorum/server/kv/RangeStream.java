@@ -17,7 +17,7 @@ import io.kvorum.server.apply.ResponseBudget;
 import io.kvorum.server.apply.Selection;
 import io.kvorum.server.apply.ViewReader;
 import io.kvorum.server.auth.Principal;
-import io.kvorum.server.base.Kernel;
+import io.kvorum.server.kernel.Kernel;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;

@@ -9,7 +9,7 @@ import io.kvorum.mvcc.StoreClosedException;
 import io.kvorum.mvcc.StoreCorruptException;
 import io.kvorum.server.apply.ResponseTooLargeException;
 import io.kvorum.server.base.Completion;
-import io.kvorum.server.base.DamageStatus;
+import io.kvorum.server.kernel.DamageStatus;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.UnaryOperator;

@@ -9,7 +9,7 @@ import io.kvorum.protocol.v1.TimesOfRequest;
 import io.kvorum.protocol.v1.TimesOfResponse;
 import io.kvorum.server.apply.RevisionTimes;
 import io.kvorum.server.base.Completion;
-import io.kvorum.server.base.Kernel;
+import io.kvorum.server.kernel.Kernel;
 import java.time.InstantSource;
 import java.util.function.UnaryOperator;
 

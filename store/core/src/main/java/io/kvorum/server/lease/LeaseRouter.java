@@ -4,7 +4,7 @@ import io.grpc.StatusRuntimeException;
 import io.kvorum.client.EtcdError;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.server.base.Completion;
-import io.kvorum.server.base.Kernel;
+import io.kvorum.server.kernel.Kernel;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;

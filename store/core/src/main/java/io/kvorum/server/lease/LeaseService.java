@@ -22,7 +22,7 @@ import io.kvorum.server.apply.ResponseTooLargeException;
 import io.kvorum.server.auth.Access;
 import io.kvorum.server.auth.Caller;
 import io.kvorum.server.base.Completion;
-import io.kvorum.server.base.Kernel;
+import io.kvorum.server.kernel.Kernel;
 import java.util.Objects;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.random.RandomGenerator;

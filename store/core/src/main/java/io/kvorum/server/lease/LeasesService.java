@@ -16,7 +16,7 @@ import io.kvorum.protocol.v1.PutWithLeaseResponse;
 import io.kvorum.server.auth.Access;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.FeatureLevel;
-import io.kvorum.server.base.Kernel;
+import io.kvorum.server.kernel.Kernel;
 import java.util.function.IntSupplier;
 import java.util.random.RandomGenerator;
 

@@ -5,7 +5,7 @@ import io.kvorum.protocol.internal.ExpiredLeases;
 import io.kvorum.protocol.internal.LeaseExpiries;
 import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.server.base.Completion;
-import io.kvorum.server.base.Proposals;
+import io.kvorum.server.kernel.Proposals;
 import io.kvorum.server.share.Account;
 import io.kvorum.server.share.RoundRobin;
 import java.util.ArrayList;

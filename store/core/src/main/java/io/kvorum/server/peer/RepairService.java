@@ -19,7 +19,7 @@ import io.kvorum.protocol.internal.SnapshotPart;
 import io.kvorum.raft.SnapshotMeta;
 import io.kvorum.raft.node.RaftNode;
 import io.kvorum.raft.node.StateMachine;
-import io.kvorum.server.base.BlockingResponseStream;
+import io.kvorum.server.kernel.BlockingResponseStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

@@ -247,7 +247,7 @@ public final class PendingCalls implements WaitingCalls {
       }
     }
 
-    /** The caller of {@link io.kvorum.server.base.Proposals#propose} named the type that its request is answered with. */
+    /** The caller of {@link io.kvorum.server.kernel.Proposals#propose} named the type that its request is answered with. */
     @SuppressWarnings("unchecked")
     private static <T> void done(Completion<T> completion, Object answer) {
       completion.done((T) answer);

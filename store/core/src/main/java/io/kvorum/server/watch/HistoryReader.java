@@ -3,7 +3,7 @@ package io.kvorum.server.watch;
 import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.Record;
 import io.kvorum.mvcc.StoreCorruptException;
-import io.kvorum.server.base.DamageStatus;
+import io.kvorum.server.kernel.DamageStatus;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -16,7 +16,7 @@ import io.kvorum.raft.SnapshotMeta;
 import io.kvorum.server.auth.AuthState;
 import io.kvorum.server.base.Await;
 import io.kvorum.server.base.Completion;
-import io.kvorum.server.base.Proposals;
+import io.kvorum.server.kernel.Proposals;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;

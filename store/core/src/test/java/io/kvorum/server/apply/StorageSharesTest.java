@@ -15,7 +15,7 @@ import io.kvorum.protocol.internal.QuotaChange;
 import io.kvorum.protocol.v1.Quota;
 import io.kvorum.raft.MembershipChange;
 import io.kvorum.server.base.Completion;
-import io.kvorum.server.base.Proposals;
+import io.kvorum.server.kernel.Proposals;
 import io.kvorum.server.share.Ledger;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -9,11 +9,11 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.files.FailPoint;
 import io.kvorum.protocol.internal.MemberContext;
 import io.kvorum.protocol.internal.PeerGrpc;
 import io.kvorum.protocol.internal.ProbeRequest;
 import io.kvorum.protocol.internal.RaftMessages;
-import io.kvorum.raft.FailPoint;
 import io.kvorum.raft.MembershipChange;
 import io.kvorum.raft.Message;
 import io.kvorum.server.base.FreePorts;

@@ -6,7 +6,7 @@ import static io.kvorum.server.peer.TestPeer.member;
 import static io.kvorum.server.peer.TestPeer.message;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.raft.FailPoint;
+import io.kvorum.files.FailPoint;
 import io.kvorum.raft.Message;
 import io.kvorum.server.base.Await;
 import io.kvorum.server.base.FreePorts;

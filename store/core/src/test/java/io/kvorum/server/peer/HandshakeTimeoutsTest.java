@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.ManagedChannel;
 import io.kvorum.server.cluster.PeerUrls;
-import io.kvorum.server.config.TlsSettings;
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.front.GrpcPort;
 import io.kvorum.server.front.PortTls;
@@ -13,6 +12,7 @@ import io.kvorum.server.tls.Authority;
 import io.kvorum.server.tls.IncomingTls;
 import io.kvorum.server.tls.OutgoingTls;
 import io.kvorum.server.tls.TlsFiles;
+import io.kvorum.server.tls.TlsSettings;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;

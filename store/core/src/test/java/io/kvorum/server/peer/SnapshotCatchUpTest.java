@@ -3,7 +3,7 @@ package io.kvorum.server.peer;
 import static io.kvorum.server.peer.TestPeer.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.raft.FailPoint;
+import io.kvorum.files.FailPoint;
 import io.kvorum.server.base.FreePorts;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.Member;

@@ -5,16 +5,16 @@ import static io.kvorum.server.peer.TestPeer.await;
 import static io.kvorum.server.peer.TestPeer.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.files.FailPoint;
 import io.kvorum.mvcc.WorkStep;
 import io.kvorum.protocol.internal.MachineState;
-import io.kvorum.raft.FailPoint;
 import io.kvorum.raft.Membership;
 import io.kvorum.raft.Message;
 import io.kvorum.raft.SnapshotMeta;
 import io.kvorum.server.base.FreePorts;
-import io.kvorum.server.base.WorkProgress;
 import io.kvorum.server.cluster.History;
 import io.kvorum.server.cluster.Member;
+import io.kvorum.server.kernel.WorkProgress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package io.kvorum.server.runtime;
 import io.kvorum.files.CheckedFiles;
 import io.kvorum.mvcc.WorkStep;
 import io.kvorum.server.auth.OwnProposals;
-import io.kvorum.server.base.Kernel;
+import io.kvorum.server.kernel.Kernel;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.maintenance.ConversionHashCheck;
 import io.kvorum.server.maintenance.CorruptionCheck;

@@ -1,24 +1,24 @@
 package io.kvorum.server.runtime;
 
 import io.kvorum.bbolt.BoltFormatException;
+import io.kvorum.files.FailPoint;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.VolumeBudget;
 import io.kvorum.mvcc.WorkStep;
 import io.kvorum.mvcc.store.VersionedStore;
-import io.kvorum.raft.FailPoint;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.server.apply.Alarms;
 import io.kvorum.server.apply.Machine;
 import io.kvorum.server.apply.WaitingCalls;
 import io.kvorum.server.auth.AuthState;
-import io.kvorum.server.base.WorkProgress;
-import io.kvorum.server.base.WorkProgress.Activity;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.cluster.Members;
 import io.kvorum.server.config.ServerConfig;
+import io.kvorum.server.kernel.WorkProgress;
+import io.kvorum.server.kernel.WorkProgress.Activity;
 import io.kvorum.server.lease.Lessor;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.migrate.EtcdImport;

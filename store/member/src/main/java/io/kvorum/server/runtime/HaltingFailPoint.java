@@ -1,5 +1,6 @@
 package io.kvorum.server.runtime;
 
+import io.kvorum.files.FailPoint;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -9,7 +10,7 @@ import java.util.concurrent.locks.LockSupport;
  * #VARIABLE} as {@code name:count}; the process halts at the count-th time that the boundary is reached. With a time in place of the count, as in
  * {@code name:200ms}, the thread pauses there each time, as on a slow disk.
  */
-public final class HaltingFailPoint implements io.kvorum.raft.FailPoint, io.kvorum.mvcc.FailPoint {
+public final class HaltingFailPoint implements FailPoint {
   public static final String VARIABLE = "KVORUM_FAIL_POINT";
 
   /** The status of a process that SIGKILL ended. */

@@ -1,11 +1,11 @@
 package io.kvorum.server.runtime;
 
 import io.kvorum.server.auth.Access;
-import io.kvorum.server.base.Kernel;
 import io.kvorum.server.base.ProcessLimits;
 import io.kvorum.server.config.AdmissionConfig;
 import io.kvorum.server.config.CurrentConfig;
 import io.kvorum.server.front.InboundBudget;
+import io.kvorum.server.kernel.Kernel;
 import io.kvorum.server.load.Admission;
 import io.kvorum.server.load.LoadInterceptor;
 import io.kvorum.server.load.LoadService;

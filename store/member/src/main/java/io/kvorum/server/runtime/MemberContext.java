@@ -2,8 +2,8 @@ package io.kvorum.server.runtime;
 
 import io.kvorum.raft.node.RaftNode;
 import io.kvorum.server.auth.OwnProposals;
-import io.kvorum.server.base.Kernel;
 import io.kvorum.server.config.CurrentConfig;
+import io.kvorum.server.kernel.Kernel;
 
 /** The parts of a member that all its services are built on. */
 record MemberContext(

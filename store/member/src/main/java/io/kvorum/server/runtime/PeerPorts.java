@@ -2,11 +2,11 @@ package io.kvorum.server.runtime;
 
 import io.grpc.ServerServiceDefinition;
 import io.kvorum.server.backup.service.ChainMarks;
-import io.kvorum.server.base.Kernel;
 import io.kvorum.server.config.Urls;
 import io.kvorum.server.front.GrpcPort;
 import io.kvorum.server.front.HttpRoutes;
 import io.kvorum.server.front.PortTls;
+import io.kvorum.server.kernel.Kernel;
 import io.kvorum.server.maintenance.CompactionHashService;
 import io.kvorum.server.peer.PeerService;
 import io.kvorum.server.peer.RepairService;

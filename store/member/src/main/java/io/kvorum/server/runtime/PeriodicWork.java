@@ -1,8 +1,8 @@
 package io.kvorum.server.runtime;
 
-import io.kvorum.server.base.Kernel;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.duty.Duties;
+import io.kvorum.server.kernel.Kernel;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.maintenance.AutoCompactor;
 import io.kvorum.server.maintenance.CorruptionCheck;

@@ -2,8 +2,6 @@ package io.kvorum.server.runtime;
 
 import com.google.gson.JsonObject;
 import io.kvorum.protocol.v1.Repair;
-import io.kvorum.server.base.WorkProgress;
-import io.kvorum.server.base.WorkProgress.Activity;
 import io.kvorum.server.config.Urls;
 import io.kvorum.server.front.BindException;
 import io.kvorum.server.front.DescriptorBudget;
@@ -11,6 +9,8 @@ import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.front.HttpPort;
 import io.kvorum.server.front.HttpResponse;
 import io.kvorum.server.front.PortTls;
+import io.kvorum.server.kernel.WorkProgress;
+import io.kvorum.server.kernel.WorkProgress.Activity;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.maintenance.RepairLog;
 import java.io.IOException;

@@ -1,7 +1,6 @@
 package io.kvorum.server.runtime;
 
 import io.kvorum.server.config.ServerConfig;
-import io.kvorum.server.config.TlsSettings;
 import io.kvorum.server.config.Urls;
 import io.kvorum.server.front.PortTls;
 import io.kvorum.server.runtime.directory.StartException;
@@ -10,6 +9,7 @@ import io.kvorum.server.tls.OutgoingTls;
 import io.kvorum.server.tls.SelfSigned;
 import io.kvorum.server.tls.TlsException;
 import io.kvorum.server.tls.TlsFiles;
+import io.kvorum.server.tls.TlsSettings;
 import io.netty.handler.ssl.SslContext;
 import java.nio.file.Path;
 import java.time.Instant;

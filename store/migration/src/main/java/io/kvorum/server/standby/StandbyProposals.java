@@ -7,7 +7,7 @@ import io.kvorum.protocol.internal.MemberContext;
 import io.kvorum.raft.MembershipChange;
 import io.kvorum.server.apply.StandbyGate;
 import io.kvorum.server.base.Completion;
-import io.kvorum.server.base.Proposals;
+import io.kvorum.server.kernel.Proposals;
 
 /**
  * Refuses clients' writes to a standby before they reach the log. {@link StandbyGate} refuses those

@@ -1,8 +1,8 @@
 package io.kvorum.mvcc.segment;
 
+import io.kvorum.files.PrivateFiles;
 import io.kvorum.mvcc.segment.disk.NoSpaceException;
 import io.kvorum.mvcc.segment.disk.Preallocation;
-import io.kvorum.mvcc.segment.disk.PrivateFiles;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;

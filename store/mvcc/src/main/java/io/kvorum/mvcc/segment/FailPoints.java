@@ -2,7 +2,7 @@ package io.kvorum.mvcc.segment;
 
 import java.util.List;
 
-/** The names of the durable boundaries at which {@link io.kvorum.mvcc.FailPoint} is called, in the order in which they occur. */
+/** The names of the durable boundaries at which {@link io.kvorum.files.FailPoint} is called, in the order in which they occur. */
 public final class FailPoints {
   /** The segment is full, nothing of it is forced. */
   public static final String SEAL_BEFORE_FORCE = "mvcc.seal.before-force";

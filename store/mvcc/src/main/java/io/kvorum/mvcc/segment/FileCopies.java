@@ -2,11 +2,11 @@ package io.kvorum.mvcc.segment;
 
 import io.kvorum.files.CheckedFiles;
 import io.kvorum.files.FileErrors;
+import io.kvorum.files.PrivateFiles;
 import io.kvorum.mvcc.RepairSupport;
 import io.kvorum.mvcc.RepairSupport.Part;
 import io.kvorum.mvcc.StoreCorruptException;
 import io.kvorum.mvcc.segment.disk.NoSpaceException;
-import io.kvorum.mvcc.segment.disk.PrivateFiles;
 import io.kvorum.mvcc.segment.disk.SpaceWatch;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -220,7 +220,7 @@ final class FileCopies {
     support.get().found(Part.SIDE_FILE, side, damage.what());
     guarded.copyAside(side);
     try (FileChannel from = FileChannel.open(copyOf(side));
-        FileChannel to = PrivateFiles.overwrite(side)) {
+        FileChannel to = PrivateFiles.open(side)) {
       // Writes of whole pages need not read the damaged ones.
       ByteBuffer block = ByteBuffer.allocate(BLOCK_BYTES);
       while (from.read(block.clear()) > 0) {

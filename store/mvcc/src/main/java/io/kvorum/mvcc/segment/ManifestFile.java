@@ -1,11 +1,11 @@
 package io.kvorum.mvcc.segment;
 
+import io.kvorum.files.FailPoint;
 import io.kvorum.files.FileErrors;
-import io.kvorum.mvcc.FailPoint;
+import io.kvorum.files.PrivateFiles;
 import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.StoreCorruptException;
 import io.kvorum.mvcc.segment.disk.NoSpaceException;
-import io.kvorum.mvcc.segment.disk.PrivateFiles;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

@@ -2,10 +2,10 @@ package io.kvorum.mvcc.segment;
 
 import io.kvorum.files.CheckedFiles;
 import io.kvorum.files.FileErrors;
+import io.kvorum.files.PrivateFiles;
 import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.StoreCorruptException;
 import io.kvorum.mvcc.segment.disk.NoSpaceException;
-import io.kvorum.mvcc.segment.disk.PrivateFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

@@ -1,12 +1,12 @@
 package io.kvorum.mvcc.segment;
 
 import io.kvorum.files.CheckedFiles;
+import io.kvorum.files.PrivateFiles;
 import io.kvorum.mvcc.KeyValueCodec;
 import io.kvorum.mvcc.RepairSupport;
 import io.kvorum.mvcc.RepairSupport.Fetched;
 import io.kvorum.mvcc.RepairSupport.Wanted;
 import io.kvorum.mvcc.segment.disk.MemoryAdvice;
-import io.kvorum.mvcc.segment.disk.PrivateFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -101,7 +101,7 @@ final class RecordRepair {
     }
     long length = VersionTable.bytes(table.count());
     long start = segment.bytes().byteSize() - length;
-    try (FileChannel file = PrivateFiles.overwrite(segment.path())) {
+    try (FileChannel file = PrivateFiles.open(segment.path())) {
       clearUnreadablePages(file, start, length);
       VersionTable.write(segment, segment.path(), start);
       file.force(true);
@@ -119,7 +119,7 @@ final class RecordRepair {
   }
 
   private void writeFromMapping(Path path) throws IOException {
-    try (FileChannel file = PrivateFiles.overwrite(path)) {
+    try (FileChannel file = PrivateFiles.open(path)) {
       for (ByteBuffer bytes = segment.bytes().asByteBuffer(); bytes.hasRemaining(); ) {
         file.write(bytes);
       }

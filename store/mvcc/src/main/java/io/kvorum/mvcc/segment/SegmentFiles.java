@@ -1,12 +1,12 @@
 package io.kvorum.mvcc.segment;
 
 import io.kvorum.files.CheckedFiles;
-import io.kvorum.mvcc.FailPoint;
+import io.kvorum.files.FailPoint;
+import io.kvorum.files.PrivateFiles;
 import io.kvorum.mvcc.StoreCorruptException;
 import io.kvorum.mvcc.segment.disk.MemoryAdvice;
 import io.kvorum.mvcc.segment.disk.NoSpaceException;
 import io.kvorum.mvcc.segment.disk.Preallocation;
-import io.kvorum.mvcc.segment.disk.PrivateFiles;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -236,7 +236,7 @@ final class SegmentFiles {
         throw damage;
       }
       guarded.copyAside(data);
-      PrivateFiles.overwrite(data).close();
+      PrivateFiles.open(data).close();
       RecordRepair.setLength(data, bytes);
       ManifestFile.syncDirectory(directory);
       return Optional.of(damage);

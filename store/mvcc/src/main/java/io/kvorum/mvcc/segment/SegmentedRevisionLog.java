@@ -1,5 +1,6 @@
 package io.kvorum.mvcc.segment;
 
+import io.kvorum.files.PrivateFiles;
 import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.DiskSpace;
 import io.kvorum.mvcc.IncomingSnapshot;
@@ -11,7 +12,6 @@ import io.kvorum.mvcc.StoreCorruptException;
 import io.kvorum.mvcc.VolumeBudget;
 import io.kvorum.mvcc.WorkListener;
 import io.kvorum.mvcc.WorkStep;
-import io.kvorum.mvcc.segment.disk.PrivateFiles;
 import io.kvorum.mvcc.segment.disk.SpaceWatch;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -130,7 +130,7 @@ public final class SegmentedRevisionLog implements RevisionLog {
    */
   public static SegmentedRevisionLog open(Path directory, MvccOptions options) throws IOException {
     options.guard().check();
-    PrivateFiles.makeDirectory(directory);
+    PrivateFiles.makeDirectories(directory);
     return new SegmentedRevisionLog(directory, options);
   }
 

@@ -1,12 +1,12 @@
 package io.kvorum.mvcc.segment;
 
+import io.kvorum.files.PrivateFiles;
 import io.kvorum.mvcc.IncomingSnapshot;
 import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.SnapshotFiles;
 import io.kvorum.mvcc.WorkListener;
 import io.kvorum.mvcc.WorkStep;
 import io.kvorum.mvcc.segment.disk.NoSpaceException;
-import io.kvorum.mvcc.segment.disk.PrivateFiles;
 import io.kvorum.mvcc.segment.disk.SpaceWatch;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.kvorum.mvcc.segment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.mvcc.FailPoint;
+import io.kvorum.files.FailPoint;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.segment.disk.SpaceWatch;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.kvorum.mvcc.segment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.mvcc.FailPoint;
+import io.kvorum.files.FailPoint;
 import io.kvorum.mvcc.KeyValueCodec;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.Record;

@@ -4,7 +4,7 @@ import static io.kvorum.mvcc.store.StoreSnapshotTest.ship;
 import static io.kvorum.mvcc.store.StoreSnapshotTest.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.mvcc.FailPoint;
+import io.kvorum.files.FailPoint;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.ReadView;

@@ -3,8 +3,8 @@ package io.kvorum.mvcc.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.files.FailPoint;
 import io.kvorum.mvcc.Change;
-import io.kvorum.mvcc.FailPoint;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.RangeResult;

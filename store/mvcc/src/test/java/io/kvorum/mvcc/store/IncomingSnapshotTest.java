@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.files.FailPoint;
 import io.kvorum.mvcc.Change;
-import io.kvorum.mvcc.FailPoint;
 import io.kvorum.mvcc.IncomingSnapshot;
 import io.kvorum.mvcc.KeyValueCodec;
 import io.kvorum.mvcc.MvccOptions;

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.files.FailPoint;
 import io.kvorum.files.FaultyFileSystem;
 import io.kvorum.files.SetAside;
 import io.kvorum.files.WriteGuard;
-import io.kvorum.mvcc.FailPoint;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.MvccStore.ScrubPosition;

@@ -1,6 +1,7 @@
 package io.kvorum.server.base;
 
 import io.kvorum.files.FileErrors;
+import io.kvorum.files.PrivateFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;

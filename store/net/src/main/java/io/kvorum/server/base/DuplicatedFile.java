@@ -3,6 +3,7 @@ package io.kvorum.server.base;
 import io.kvorum.client.LimitedInput;
 import io.kvorum.files.CheckedFiles;
 import io.kvorum.files.FileErrors;
+import io.kvorum.files.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;

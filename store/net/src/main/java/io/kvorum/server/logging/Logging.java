@@ -1,6 +1,6 @@
 package io.kvorum.server.logging;
 
-import io.kvorum.server.base.PrivateFiles;
+import io.kvorum.files.PrivateFiles;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;

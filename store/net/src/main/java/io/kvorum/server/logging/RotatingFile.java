@@ -1,7 +1,7 @@
 package io.kvorum.server.logging;
 
 import io.kvorum.files.CheckedFiles;
-import io.kvorum.server.base.PrivateFiles;
+import io.kvorum.files.PrivateFiles;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.FileChannel;

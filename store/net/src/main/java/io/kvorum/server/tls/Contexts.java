@@ -2,7 +2,6 @@ package io.kvorum.server.tls;
 
 import io.kvorum.client.x509.LenientTls;
 import io.kvorum.client.SystemAuthorities;
-import io.kvorum.server.config.TlsSettings;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.IdentityCipherSuiteFilter;

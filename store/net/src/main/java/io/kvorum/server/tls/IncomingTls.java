@@ -3,7 +3,6 @@ package io.kvorum.server.tls;
 import io.kvorum.client.x509.CertificateChains;
 import io.kvorum.client.x509.SubjectNames;
 import io.kvorum.server.base.ProcessLimits;
-import io.kvorum.server.config.TlsSettings;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.SslHandler;
 import java.math.BigInteger;

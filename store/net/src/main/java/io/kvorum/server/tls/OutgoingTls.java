@@ -1,6 +1,5 @@
 package io.kvorum.server.tls;
 
-import io.kvorum.server.config.TlsSettings;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ApplicationProtocolNegotiator;
 import io.netty.handler.ssl.SslContext;

@@ -2,7 +2,6 @@ package io.kvorum.server.tls;
 
 import io.kvorum.client.x509.CertifiedKey;
 import io.kvorum.files.BackgroundRefresh;
-import io.kvorum.server.config.TlsSettings;
 import io.kvorum.server.logging.Log;
 import java.io.IOException;
 import java.security.cert.X509Certificate;

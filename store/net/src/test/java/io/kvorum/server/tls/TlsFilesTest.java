@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.client.x509.CertifiedKey;
 import io.kvorum.client.x509.PemFile;
 import io.kvorum.client.x509.SubjectNames;
-import io.kvorum.server.config.TlsSettings;
 import io.kvorum.server.logging.LogCapture;
 import java.io.IOException;
 import java.io.StringWriter;

@@ -1,7 +1,7 @@
 package io.kvorum.server.audit;
 
 import io.kvorum.files.CheckedFiles;
-import io.kvorum.server.base.PrivateFiles;
+import io.kvorum.files.PrivateFiles;
 import io.kvorum.server.config.AuditSettings;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;

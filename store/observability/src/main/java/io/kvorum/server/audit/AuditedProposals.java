@@ -6,8 +6,8 @@ import io.kvorum.protocol.etcdserverpb.LeaseRevokeResponse;
 import io.kvorum.protocol.internal.ExpiredLeases;
 import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.server.base.Completion;
-import io.kvorum.server.base.ForwardingProposals;
-import io.kvorum.server.base.Proposals;
+import io.kvorum.server.kernel.ForwardingProposals;
+import io.kvorum.server.kernel.Proposals;
 import java.util.List;
 
 /**

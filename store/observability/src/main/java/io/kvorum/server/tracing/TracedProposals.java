@@ -5,7 +5,7 @@ import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.protocol.internal.MemberContext;
 import io.kvorum.raft.MembershipChange;
 import io.kvorum.server.base.Completion;
-import io.kvorum.server.base.Proposals;
+import io.kvorum.server.kernel.Proposals;
 
 /** Adds etcd's two events around the time that a sampled write spends in Raft. */
 final class TracedProposals implements Proposals {

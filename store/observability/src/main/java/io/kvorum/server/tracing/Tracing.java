@@ -3,10 +3,10 @@ package io.kvorum.server.tracing;
 import static com.google.common.base.Preconditions.checkArgument;
 
 import io.grpc.ServerInterceptor;
-import io.kvorum.server.base.Proposals;
 import io.kvorum.server.base.Version;
 import io.kvorum.server.config.TracingSettings;
 import io.kvorum.server.config.TracingSettings.Field;
+import io.kvorum.server.kernel.Proposals;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.MetricSource;
 import io.opentelemetry.api.trace.Tracer;

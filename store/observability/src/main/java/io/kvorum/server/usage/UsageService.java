@@ -13,7 +13,7 @@ import io.kvorum.protocol.v1.UsageRequest;
 import io.kvorum.protocol.v1.UsageResponse;
 import io.kvorum.server.auth.Access;
 import io.kvorum.server.auth.Caller;
-import io.kvorum.server.base.Kernel;
+import io.kvorum.server.kernel.Kernel;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;

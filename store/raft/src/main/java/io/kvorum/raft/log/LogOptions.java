@@ -1,6 +1,6 @@
 package io.kvorum.raft.log;
 
-import io.kvorum.raft.FailPoint;
+import io.kvorum.files.FailPoint;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
 

@@ -1,7 +1,7 @@
 package io.kvorum.raft.log;
 
+import io.kvorum.files.FailPoint;
 import io.kvorum.raft.Entry;
-import io.kvorum.raft.FailPoint;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.log.DiskIndex.Segment;
 import java.io.Closeable;

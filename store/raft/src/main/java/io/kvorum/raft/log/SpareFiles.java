@@ -1,7 +1,7 @@
 package io.kvorum.raft.log;
 
+import io.kvorum.files.FailPoint;
 import io.kvorum.files.FileErrors;
-import io.kvorum.raft.FailPoint;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger;

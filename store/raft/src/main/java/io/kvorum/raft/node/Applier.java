@@ -1,7 +1,7 @@
 package io.kvorum.raft.node;
 
+import io.kvorum.files.FailPoint;
 import io.kvorum.raft.Entry;
-import io.kvorum.raft.FailPoint;
 import io.kvorum.raft.Membership;
 import io.kvorum.raft.MembershipChange;
 import io.kvorum.raft.SnapshotMeta;

@@ -1,8 +1,8 @@
 package io.kvorum.raft.node;
 
+import io.kvorum.files.FailPoint;
 import io.kvorum.raft.DivergedLogException;
 import io.kvorum.raft.Entry;
-import io.kvorum.raft.FailPoint;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.MembershipChange;
 import io.kvorum.raft.Message;

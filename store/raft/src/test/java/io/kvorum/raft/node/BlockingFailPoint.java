@@ -1,6 +1,6 @@
 package io.kvorum.raft.node;
 
-import io.kvorum.raft.FailPoint;
+import io.kvorum.files.FailPoint;
 import java.util.concurrent.CompletableFuture;
 
 /** Blocks the threads that reach one fail point until the test releases them. */

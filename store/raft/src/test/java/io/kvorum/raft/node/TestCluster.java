@@ -2,7 +2,7 @@ package io.kvorum.raft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.raft.FailPoint;
+import io.kvorum.files.FailPoint;
 import io.kvorum.raft.Membership;
 import io.kvorum.raft.Message;
 import io.kvorum.raft.ProposalGuard;

@@ -32,7 +32,7 @@ final class DeletionsTest {
               "(FileChannel|SeekableByteChannel)[.]truncate",
               "Standard(Open|Copy)Option[.](WRITE|TRUNCATE_EXISTING|DELETE_ON_CLOSE|REPLACE_EXISTING)",
               "(FileTrees|GuardedDirectory|SegmentFiles|StoreDirectory|FirstStart|ObjectStore)[.]delete.*",
-              "PrivateFiles[.](create|write|overwrite|replace)",
+              "PrivateFiles[.](create|write|open|replace)",
               "(File)?Disk[.](create|delete|rename)",
               "(SegmentedLog|StoreDirectory)[.](cut|reset|replace|dropDamaged|releaseCovered|yieldSpace)"));
 

@@ -1,7 +1,7 @@
 package io.kvorum.server.backup;
 
 import com.google.gson.JsonObject;
-import io.kvorum.mvcc.FailPoint;
+import io.kvorum.files.FailPoint;
 import io.kvorum.server.backup.repository.BackupManifest;
 import io.kvorum.server.backup.repository.ObjectReference;
 import io.kvorum.server.backup.repository.PublishedBackup;

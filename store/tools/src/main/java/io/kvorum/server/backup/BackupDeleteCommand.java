@@ -2,7 +2,7 @@ package io.kvorum.server.backup;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
-import io.kvorum.mvcc.FailPoint;
+import io.kvorum.files.FailPoint;
 import io.kvorum.server.backup.repository.ContentCorruptException;
 import io.kvorum.server.backup.repository.PublishedBackup;
 import io.kvorum.server.backup.repository.Repository;

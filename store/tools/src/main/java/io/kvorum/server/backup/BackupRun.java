@@ -1,7 +1,7 @@
 package io.kvorum.server.backup;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.mvcc.FailPoint;
+import io.kvorum.files.FailPoint;
 import io.kvorum.protocol.internal.BackupState;
 import io.kvorum.protocol.v1.BackupBeginResponse;
 import io.kvorum.protocol.v1.BackupContentHashResponse;

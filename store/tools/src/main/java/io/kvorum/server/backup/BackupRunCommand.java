@@ -2,8 +2,8 @@ package io.kvorum.server.backup;
 
 import com.google.gson.JsonObject;
 import io.kvorum.client.retention.RetentionPolicy;
+import io.kvorum.files.FailPoint;
 import io.kvorum.files.FileErrors;
-import io.kvorum.mvcc.FailPoint;
 import io.kvorum.protocol.v1.DescribeResponse;
 import io.kvorum.server.backup.BackupMetricsFile.Gauge;
 import io.kvorum.server.backup.repository.BackupException;

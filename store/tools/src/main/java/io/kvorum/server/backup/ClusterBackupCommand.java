@@ -3,7 +3,7 @@ package io.kvorum.server.backup;
 import com.google.gson.JsonObject;
 import io.kvorum.client.ConnectionFlag;
 import io.kvorum.client.ConnectionSettings;
-import io.kvorum.mvcc.FailPoint;
+import io.kvorum.files.FailPoint;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupManifest;
 import io.kvorum.server.backup.repository.HistoryBackups;

@@ -1,7 +1,7 @@
 package io.kvorum.server.backup;
 
 import io.kvorum.client.PointInTime;
-import io.kvorum.mvcc.FailPoint;
+import io.kvorum.files.FailPoint;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.EarlierVersions;

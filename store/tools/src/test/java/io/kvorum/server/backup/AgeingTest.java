@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.mvcc.FailPoint;
+import io.kvorum.files.FailPoint;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.store.VersionedStore;

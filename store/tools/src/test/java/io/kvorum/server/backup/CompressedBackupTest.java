@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
-import io.kvorum.mvcc.FailPoint;
+import io.kvorum.files.FailPoint;
 import io.kvorum.protocol.v1.BackupSegmentChunk;
 import io.kvorum.server.runtime.LoneMember;
 import java.io.IOException;

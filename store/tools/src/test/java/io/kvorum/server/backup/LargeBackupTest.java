@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import io.grpc.Status;
-import io.kvorum.mvcc.FailPoint;
+import io.kvorum.files.FailPoint;
 import io.kvorum.mvcc.WorkListener;
 import io.kvorum.protocol.v1.BackupBeginResponse;
 import io.kvorum.protocol.v1.BackupLogChunk;

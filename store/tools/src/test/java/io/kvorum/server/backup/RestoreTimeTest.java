@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import io.kvorum.client.retention.RetentionPolicy;
-import io.kvorum.mvcc.FailPoint;
+import io.kvorum.files.FailPoint;
 import io.kvorum.protocol.v1.BackupLogChunk;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryType;

@@ -1,7 +1,7 @@
 package io.kvorum.server.agent.copy;
 
+import io.kvorum.files.FailPoint;
 import io.kvorum.mvcc.Change;
-import io.kvorum.mvcc.FailPoint;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.WriteTxn;

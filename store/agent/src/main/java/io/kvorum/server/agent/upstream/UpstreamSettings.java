@@ -3,7 +3,7 @@ package io.kvorum.server.agent.upstream;
 import io.kvorum.client.Address;
 import io.kvorum.client.ConnectionLimits;
 import io.kvorum.client.Credentials;
-import io.kvorum.server.config.TlsSettings;
+import io.kvorum.server.tls.TlsSettings;
 import java.time.Duration;
 import java.util.List;
 

@@ -4,10 +4,10 @@ import static io.kvorum.client.ShellWords.quote;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.files.CheckedFiles;
-import io.kvorum.raft.FailPoint;
+import io.kvorum.files.FailPoint;
+import io.kvorum.files.PrivateFiles;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.server.base.FileTrees;
-import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.GenesisFile;
 import io.kvorum.server.migrate.EtcdDatabase;

@@ -1,8 +1,8 @@
 package io.kvorum.server.runtime.directory;
 
 import io.kvorum.files.CheckedFiles;
+import io.kvorum.files.PrivateFiles;
 import io.kvorum.files.WriteGuard;
-import io.kvorum.server.base.PrivateFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.client.LimitedInput;
 import io.kvorum.files.CheckedFiles;
+import io.kvorum.files.PrivateFiles;
 import io.kvorum.raft.DivergedLogException;
-import io.kvorum.server.base.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -3,8 +3,8 @@ package io.kvorum.server.runtime.directory;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.files.CheckedFiles;
+import io.kvorum.files.PrivateFiles;
 import io.kvorum.server.base.FileTrees;
-import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.migrate.EtcdDatabase;
 import io.kvorum.server.migrate.EtcdWalDirectory;

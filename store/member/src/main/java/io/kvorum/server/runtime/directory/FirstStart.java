@@ -1,9 +1,9 @@
 package io.kvorum.server.runtime.directory;
 
 import io.kvorum.files.CheckedFiles;
+import io.kvorum.files.FailPoint;
 import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.segment.ReadOnlyRevisionLog;
-import io.kvorum.raft.FailPoint;
 import io.kvorum.raft.log.DryRunDisk;
 import io.kvorum.raft.log.FileDisk;
 import io.kvorum.raft.log.LogOptions;

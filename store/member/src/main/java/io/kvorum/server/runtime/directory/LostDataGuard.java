@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.client.LimitedInput;
 import io.kvorum.files.CheckedFiles;
+import io.kvorum.files.PrivateFiles;
 import io.kvorum.files.WriteGuard;
 import io.kvorum.protocol.internal.RaftMessages;
 import io.kvorum.raft.DivergedLogException;
 import io.kvorum.raft.LostEntriesException;
 import io.kvorum.raft.node.RaftDriver;
-import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.cluster.Bootstrap;
 import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.cluster.Members;

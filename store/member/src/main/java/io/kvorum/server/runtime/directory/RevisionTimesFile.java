@@ -1,10 +1,10 @@
 package io.kvorum.server.runtime.directory;
 
 import io.kvorum.files.CheckedFiles;
+import io.kvorum.files.PrivateFiles;
 import io.kvorum.files.WriteGuard;
 import io.kvorum.server.apply.RevisionTimes;
 import io.kvorum.server.apply.RevisionTimes.Span;
-import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.logging.Log;
 import java.io.BufferedInputStream;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.kvorum.server.runtime.directory;
 
 import io.kvorum.files.CheckedFiles;
+import io.kvorum.files.PrivateFiles;
 import io.kvorum.server.base.FileTrees;
-import io.kvorum.server.base.PrivateFiles;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.GenesisFile;
 import io.kvorum.server.cluster.MemberIds;

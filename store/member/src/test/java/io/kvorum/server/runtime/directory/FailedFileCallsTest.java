@@ -4,15 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.kvorum.files.FailPoint;
 import io.kvorum.files.FaultyFileSystem;
 import io.kvorum.files.FaultyFileSystem.FailOnce;
-import io.kvorum.raft.FailPoint;
 import io.kvorum.server.base.ScratchDirectory;
-import io.kvorum.server.config.TlsSettings;
 import io.kvorum.server.logging.RotatingFile;
 import io.kvorum.server.logging.Rotation;
 import io.kvorum.server.runtime.LoneMember;
 import io.kvorum.server.tls.SelfSigned;
+import io.kvorum.server.tls.TlsSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,5 +1,6 @@
 package io.kvorum.mvcc.segment.disk;
 
+import io.kvorum.files.PrivateFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -2,7 +2,7 @@ package io.kvorum.server.backup.repository;
 
 import java.util.List;
 
-/** The names of the durable boundaries of a repository, for {@link io.kvorum.mvcc.FailPoint}. */
+/** The names of the durable boundaries of a repository, for {@link io.kvorum.files.FailPoint}. */
 public final class BackupFailPoints {
   /** The temporary file is there, empty. */
   public static final String FOLDER_BEFORE_WRITE = "backup.folder.before-write";

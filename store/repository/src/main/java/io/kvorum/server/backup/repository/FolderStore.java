@@ -2,8 +2,8 @@ package io.kvorum.server.backup.repository;
 
 import io.kvorum.client.ShellWords;
 import io.kvorum.files.CheckedFiles;
+import io.kvorum.files.FailPoint;
 import io.kvorum.files.FileErrors;
-import io.kvorum.mvcc.FailPoint;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;

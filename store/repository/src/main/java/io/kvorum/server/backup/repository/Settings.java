@@ -1,6 +1,6 @@
 package io.kvorum.server.backup.repository;
 
-import io.kvorum.mvcc.FailPoint;
+import io.kvorum.files.FailPoint;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.List;

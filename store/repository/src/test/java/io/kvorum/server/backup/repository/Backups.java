@@ -1,6 +1,6 @@
 package io.kvorum.server.backup.repository;
 
-import io.kvorum.mvcc.FailPoint;
+import io.kvorum.files.FailPoint;
 import io.kvorum.server.backup.repository.BackupManifest.ContentHash;
 import io.kvorum.server.backup.repository.BackupManifest.LogChunk;
 import io.kvorum.server.backup.repository.BackupManifest.Previous;

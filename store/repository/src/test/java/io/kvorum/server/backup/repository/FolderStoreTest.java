@@ -3,7 +3,7 @@ package io.kvorum.server.backup.repository;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.mvcc.FailPoint;
+import io.kvorum.files.FailPoint;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,7 +2,7 @@ package io.kvorum.server.backup.repository;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.mvcc.FailPoint;
+import io.kvorum.files.FailPoint;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

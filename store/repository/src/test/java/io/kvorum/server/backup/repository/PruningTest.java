@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.client.retention.RetentionPolicy;
-import io.kvorum.mvcc.FailPoint;
+import io.kvorum.files.FailPoint;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
-import io.kvorum.mvcc.FailPoint;
+import io.kvorum.files.FailPoint;
 import io.kvorum.server.backup.repository.BackupManifest.LogChunk;
 import io.kvorum.server.backup.repository.BackupManifest.Segment;
 import io.kvorum.server.backup.repository.BackupManifest.Span;

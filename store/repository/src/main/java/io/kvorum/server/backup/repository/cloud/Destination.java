@@ -1,7 +1,7 @@
 package io.kvorum.server.backup.repository.cloud;
 
 import io.kvorum.client.Redaction;
-import io.kvorum.mvcc.FailPoint;
+import io.kvorum.files.FailPoint;
 import io.kvorum.server.backup.repository.FolderStore;
 import io.kvorum.server.backup.repository.ObjectStore;
 import io.kvorum.server.backup.repository.RateLimit;

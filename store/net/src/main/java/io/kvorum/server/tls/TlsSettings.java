@@ -1,4 +1,4 @@
-package io.kvorum.server.config;
+package io.kvorum.server.tls;
 
 import java.util.List;
 

@@ -1,12 +1,12 @@
-package io.kvorum.server.maintenance;
+package io.kvorum.server.migrate;
 
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.kvorum.bbolt.ByteSink;
 import io.kvorum.protocol.etcdserverpb.SnapshotResponse;
-import io.kvorum.server.base.BlockingResponseStream;
 import io.kvorum.server.base.Digests;
+import io.kvorum.server.kernel.BlockingResponseStream;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.ArrayList;

@@ -1,10 +1,11 @@
-package io.kvorum.server.base;
+package io.kvorum.server.kernel;
 
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.protocol.internal.MemberContext;
 import io.kvorum.raft.MembershipChange;
+import io.kvorum.server.base.Completion;
 
 /** The way into the replicated log. */
 public interface Proposals {

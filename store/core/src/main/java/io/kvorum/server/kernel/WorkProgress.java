@@ -1,6 +1,6 @@
-package io.kvorum.server.base;
+package io.kvorum.server.kernel;
 
-import io.kvorum.mvcc.FailPoint;
+import io.kvorum.files.FailPoint;
 import io.kvorum.mvcc.WorkListener;
 import io.kvorum.mvcc.WorkStep;
 import java.time.Duration;

@@ -1,14 +1,13 @@
-package io.kvorum.server.maintenance;
+package io.kvorum.server.migrate;
 
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.kvorum.bbolt.BoltWriter;
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.etcdserverpb.SnapshotResponse;
-import io.kvorum.server.base.DamageStatus;
+import io.kvorum.server.kernel.DamageStatus;
 import io.kvorum.server.logging.Log;
-import io.kvorum.server.migrate.FrozenState;
-import io.kvorum.server.migrate.SnapshotWriter;
+import io.kvorum.server.maintenance.SnapshotExporter;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;

@@ -1,4 +1,4 @@
-package io.kvorum.server.base;
+package io.kvorum.server.kernel;
 
 import io.kvorum.mvcc.MvccStore;
 

@@ -1,8 +1,9 @@
-package io.kvorum.server.base;
+package io.kvorum.server.kernel;
 
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.internal.MemberContext;
 import io.kvorum.raft.MembershipChange;
+import io.kvorum.server.base.Completion;
 
 /**
  * Checks or records requests on their way to the log, and passes membership changes on as they are.

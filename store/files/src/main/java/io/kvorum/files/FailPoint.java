@@ -1,4 +1,4 @@
-package io.kvorum.raft;
+package io.kvorum.files;
 
 /**
  * Called at every durable boundary with its name, so that a test can stop the process or inject a failure exactly there. The production

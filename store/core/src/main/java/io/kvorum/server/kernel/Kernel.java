@@ -1,8 +1,10 @@
-package io.kvorum.server.base;
+package io.kvorum.server.kernel;
 
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.raft.RaftStatus;
+import io.kvorum.server.base.Limits;
+import io.kvorum.server.base.LinearizableReads;
 import java.util.function.Supplier;
 
 /**

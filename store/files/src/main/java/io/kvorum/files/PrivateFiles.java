@@ -1,6 +1,5 @@
-package io.kvorum.server.base;
+package io.kvorum.files;
 
-import io.kvorum.files.CheckedFiles;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -24,6 +23,22 @@ public final class PrivateFiles {
   public static FileChannel open(Path file) throws IOException {
     return FileChannel.open(
         file, Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE), OWNER_ONLY);
+  }
+
+  /** Opens a file for writing, and truncates it if it exists. */
+  public static FileChannel write(Path file) throws IOException {
+    return FileChannel.open(
+        file,
+        Set.of(
+            StandardOpenOption.CREATE,
+            StandardOpenOption.TRUNCATE_EXISTING,
+            StandardOpenOption.WRITE),
+        OWNER_ONLY);
+  }
+
+  /** Creates an empty file, and fails if it exists. */
+  public static void make(Path file) throws IOException {
+    Files.createFile(file, OWNER_ONLY);
   }
 
   /** Opens a file for appending. An existing file keeps its permissions. */

@@ -1,4 +1,4 @@
-package io.kvorum.server.maintenance;
+package io.kvorum.server.migrate;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -27,7 +27,8 @@ import io.kvorum.protocol.leasepb.Lease;
 import io.kvorum.server.apply.Alarms;
 import io.kvorum.server.cluster.Member;
 import io.kvorum.server.cluster.ServiceRig;
-import io.kvorum.server.migrate.FrozenState;
+import io.kvorum.server.maintenance.ContentHash;
+import io.kvorum.server.maintenance.MaintenanceService;
 import io.kvorum.server.peer.FakeNode;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
