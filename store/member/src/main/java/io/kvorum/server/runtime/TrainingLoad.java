@@ -44,6 +44,9 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -59,10 +62,10 @@ public final class TrainingLoad implements AutoCloseable {
   /** Gives all keys as many digits. */
   private static final int KEY_DIGITS = 10_000_000;
 
-  private static final int PUTS = 60_000;
-  private static final int READS = 25_000;
-  private static final int PAGES = 300;
-  private static final int OTHERS = 3_000;
+  private static final int PUTS = 12_000;
+  private static final int READS = 5_000;
+  private static final int PAGES = 60;
+  private static final int OTHERS = 1_000;
   private static final int ROUND = 300;
   private static final int GATEWAY_CALLS = 100;
   private static final int WATCHERS = 20;
@@ -70,7 +73,7 @@ public final class TrainingLoad implements AutoCloseable {
   private static final long PHASE_SECONDS = 6;
 
   /** A few calls of each kind load the same classes, which is enough for a JVM that runs without the optimizing compiler, as in the tests' images. */
-  private static final int MOST_CALLS = Integer.getInteger("kvorum.training.calls", Integer.MAX_VALUE);
+  public static final int MOST_CALLS = Integer.getInteger("kvorum.training.calls", Integer.MAX_VALUE);
 
   private final ManagedChannel channel;
   private final BooleanSupplier goOn;
@@ -103,13 +106,14 @@ public final class TrainingLoad implements AutoCloseable {
     many(4 * ROUND, IN_FLIGHT, put);
     try (Context.CancellableContext watching = Context.current().withCancellation()) {
       watching.run(this::watch);
-      this.<TxnResponse>many(ROUND, FEW_IN_FLIGHT, (i, done) -> timed.txn(i % 2 == 0 ? txn(i) : creation(i), done));
+      this.<TxnResponse>many(ROUND / 2, FEW_IN_FLIGHT, (i, done) -> timed.txn(txn(i), done));
       this.<DeleteRangeResponse>many(ROUND / 10, (i, done) -> kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(key(i)).build(), done));
     }
     this.<RangeResponse>many(ROUND, FEW_IN_FLIGHT, (i, done) -> timed.range(RangeRequest.newBuilder().setKey(key(i)).build(), done));
     this.<RangeResponse>many(2, (i, done) -> kv.range(RangeRequest.newBuilder().setKey(key(0)).setRangeEnd(key(KEYS)).setLimit(ROUND).build(), done));
     this.<TxnResponse>many(2, (i, done) -> kv.txn(batch(i), done));
     leases(ROUND / 10);
+    asKubernetes(ROUND / 6);
     return awaitLeader().getHeader().getRevision() - before;
   }
 
@@ -147,22 +151,16 @@ public final class TrainingLoad implements AutoCloseable {
     this.<MoveLeaderResponse>many(1, (i, done) -> MaintenanceGrpc.newStub(channel).moveLeader(move, done));
   }
 
-  /** Guarded writes and reads with deadlines, under a watch of all keys; few at a time, so that what runs once for a batch runs often. */
-  public void asKubernetes() throws InterruptedException {
-    StreamObserver<WatchRequest> watch = WatchGrpc.newStub(channel).watch(new Ignoring<WatchResponse>());
-    watch.onNext(WatchRequest.newBuilder().setCreateRequest(WatchCreateRequest.newBuilder().setKey(key(0)).setRangeEnd(key(KEYS)).setPrevKv(true)).build());
-    KVGrpc.KVStub kv = KVGrpc.newStub(channel).withDeadlineAfter(READY_SECONDS, TimeUnit.SECONDS);
-    this.<TxnResponse>many(OTHERS, FEW_IN_FLIGHT, (i, done) -> kv.txn(creation(i), done));
-    this.<RangeResponse>many(OTHERS / 3, FEW_IN_FLIGHT, (i, done) -> kv.range(RangeRequest.newBuilder().setKey(key(i)).build(), done));
-    watch.onCompleted();
-  }
-
-  private TxnRequest creation(int i) {
-    return TxnRequest.newBuilder()
-        .addCompare(Compare.newBuilder().setKey(key(i)).setTarget(Compare.CompareTarget.MOD).setModRevision(0))
-        .addSuccess(RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(key(i)).setValue(value)))
-        .addFailure(RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(key(i))))
-        .build();
+  /** The traffic of a kube-apiserver: first one request at a time, as most clusters have it, and then as many objects again in batches. */
+  public void asKubernetes(int objects) throws InterruptedException {
+    long revision = awaitLeader().getHeader().getRevision();
+    try (Context.CancellableContext watching = Context.current().withCancellation(); ExecutorService callers = Executors.newCachedThreadPool()) {
+      ApiServerLoad apiServer = new ApiServerLoad(channel);
+      watching.run(() -> apiServer.watchAfter(revision));
+      for (int inFlight : new int[] {1, IN_FLIGHT / 4}) {
+        many(Math.min(objects, MOST_CALLS / 10), inFlight, (i, done) -> CompletableFuture.runAsync(() -> apiServer.object(i), callers).whenComplete((_, _) -> done.onCompleted()));
+      }
+    }
   }
 
   private TxnRequest batch(int i) {
@@ -284,7 +282,7 @@ public final class TrainingLoad implements AutoCloseable {
     channel.shutdownNow();
   }
 
-  private static class Ignoring<T> implements StreamObserver<T> {
+  static class Ignoring<T> implements StreamObserver<T> {
     @Override
     public void onNext(T answer) {
       // Only the server's work counts.

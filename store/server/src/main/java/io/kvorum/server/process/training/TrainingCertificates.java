@@ -12,13 +12,15 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * The files that the members of a training run trust each other by: an authority and one certificate under it, RSA with its key in the older form (PKCS #1), which is what
- * most tools still write and what takes a start the longest way. Made with the JDK's own keytool.
+ * The certificates of a training run, made with the JDK's keytool: a CA, a certificate with P-256, and one with RSA. The RSA key has the older form (PKCS #1), which most
+ * tools still write and which takes a start the longest way.
  */
 final class TrainingCertificates {
   static final String AUTHORITY = "ca.crt";
   static final String CERT = "server.crt";
   static final String KEY = "server.key";
+  static final String EC_CERT = "ec.crt";
+  static final String EC_KEY = "ec.key";
 
   private static final String PASSWORD = "training";
   private static final int KEY_ELEMENT = 2;
@@ -32,12 +34,16 @@ final class TrainingCertificates {
   }
 
   void write() throws IOException, InterruptedException {
-    keytool("ca", "CN=training-ca", "-ext", "bc:c");
-    keytool("server", "CN=training", "-signer", "ca", "-ext", "san=ip:127.0.0.1,dns:localhost", "-ext", "eku=serverAuth,clientAuth");
+    keytool("ca", "RSA", "-ext", "bc:c");
+    String[] issued = {"-signer", "ca", "-ext", "san=ip:127.0.0.1,dns:localhost", "-ext", "eku=serverAuth,clientAuth"};
+    keytool("server", "RSA", issued);
+    keytool("ec", "EC", issued);
     try {
       KeyStore keys = KeyStore.getInstance(store.toFile(), PASSWORD.toCharArray());
       pem(AUTHORITY, "CERTIFICATE", keys.getCertificate("ca").getEncoded());
       pem(CERT, "CERTIFICATE", keys.getCertificate("server").getEncoded());
+      pem(EC_CERT, "CERTIFICATE", keys.getCertificate("ec").getEncoded());
+      pem(EC_KEY, "PRIVATE KEY", keys.getKey("ec", PASSWORD.toCharArray()).getEncoded());
       byte[] pkcs8 = keys.getKey("server", PASSWORD.toCharArray()).getEncoded();
       pem(KEY, "RSA PRIVATE KEY", Der.elements(pkcs8).getFirst().inside().get(KEY_ELEMENT).content());
     } catch (GeneralSecurityException e) {
@@ -45,11 +51,12 @@ final class TrainingCertificates {
     }
   }
 
-  private void keytool(String alias, String name, String... more) throws IOException, InterruptedException {
+  private void keytool(String alias, String algorithm, String... more) throws IOException, InterruptedException {
     List<String> command =
         new ArrayList<>(
             List.of(
-                Path.of(System.getProperty("java.home"), "bin", "keytool").toString(), "-genkeypair", "-alias", alias, "-dname", name, "-keyalg", "RSA", "-keysize", "2048",
+                Path.of(System.getProperty("java.home"), "bin", "keytool").toString(), "-genkeypair", "-alias", alias, "-dname", "CN=training-" + alias, "-keyalg", algorithm,
+                "-keysize", algorithm.equals("RSA") ? "2048" : "256", "-J-XX:TieredStopAtLevel=1",
                 "-storetype", "PKCS12", "-keystore", store.toString(), "-storepass", PASSWORD));
     command.addAll(List.of(more));
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();

@@ -3,11 +3,13 @@ package io.kvorum.server.process.training;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
+import io.kvorum.client.Tls;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.protocol.etcdserverpb.StatusRequest;
 import io.kvorum.server.base.FileTrees;
 import io.kvorum.server.runtime.TrainingLoad;
-import io.netty.handler.ssl.SslProvider;
+import io.kvorum.server.tls.ClientTlsFiles;
+import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -21,12 +23,13 @@ import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 
 /**
- * Makes the ahead-of-time cache of a laid out distribution, as a step of the build: starts a cluster of two whose first member records, puts load on it as follower and as
+ * Makes the ahead-of-time cache of a laid out distribution, as a step of the build: starts a cluster of three with mTLS whose first member records, puts load on it as follower and as
  * leader, and stops it; its JVM then writes {@code lib/kvorum.aot}. Classes come loaded and linked out of the cache, and the recorded profiles of the load let the compiler
- * begin with what matters. Two members, because one alone never uses what carries messages between members. Compiled code stays out of it: that is for the processor of
+ * begin with what matters. The load is that of a kube-apiserver, new connections, and batches without TLS. Compiled code stays out of it: that is for the processor of
  * the machine that records, and another one of the same architecture may lack some of its instructions.
  *
  * <p>Arguments: the directory with {@code bin} and {@code lib}, and the log file of a failed training. The cache is only an optimization, so a failure is a warning unless
@@ -34,9 +37,9 @@ import javax.net.ssl.SSLContext;
  */
 public final class TrainingRun {
   private static final long EXIT_SECONDS = 600;
-  private static final int MEMBERS = 2;
-  private static final int HANDSHAKES = 50;
-  private static final long CALL_SECONDS = 10;
+  private static final int MEMBERS = 3;
+  private static final int CONNECTIONS = 80;
+  private static final int OBJECTS = 150;
   private static final long HANDSHAKE_SECONDS = 60;
 
   /** The JVM's own values in place of those of jvm.options, with which so short a run would leave few profiles. */
@@ -102,72 +105,85 @@ public final class TrainingRun {
   private void run() throws IOException, InterruptedException {
     Path cache = dist.resolve("lib").resolve("kvorum.aot");
     new TrainingCertificates(data).write();
-    Process helper = start(1, "");
+    List<Process> members = new ArrayList<>();
     try {
+      for (int member = 1; member < MEMBERS; member++) {
+        // The optimizing compiler would not pay in so short a run.
+        members.add(start(member, "-XX:TieredStopAtLevel=1"));
+      }
       Process recorded = start(0, EARLY_PROFILES + " -Dkvorum.exit.plain=true -XX:-AOTAdapterCaching -XX:AOTCacheOutput=" + cache.getFileName());
-      try {
-        try (TrainingLoad load = new TrainingLoad(ports.get(0)); TrainingLoad other = new TrainingLoad(ports.get(1))) {
-          load.handLeadershipTo(other);
-          load.asKubernetes();
-          other.handLeadershipTo(load);
-          other.asKubernetes();
-          load.run(ports.get(0));
-        }
-        handshakes();
-        recorded.destroy();
-        if (!recorded.waitFor(EXIT_SECONDS, TimeUnit.SECONDS) || !Files.exists(cache)) {
-          throw new IllegalStateException("no " + cache + " was written");
-        }
-      } finally {
-        // A child JVM assembles the cache.
-        recorded.descendants().forEach(ProcessHandle::destroyForcibly);
-        recorded.destroyForcibly().waitFor();
+      members.add(recorded);
+      load(members.get(1));
+      recorded.destroy();
+      if (!recorded.waitFor(EXIT_SECONDS, TimeUnit.SECONDS) || !Files.exists(cache)) {
+        throw new IllegalStateException("no " + cache + " was written");
       }
     } finally {
-      helper.destroyForcibly().waitFor();
+      for (Process member : members) {
+        // A child JVM assembles the cache.
+        member.descendants().forEach(ProcessHandle::destroyForcibly);
+        member.destroyForcibly().waitFor();
+      }
     }
   }
 
-  private void handshakes() throws IOException {
+  private void load(Process thirdMember) throws IOException, InterruptedException {
+    Path ca = data.resolve(TrainingCertificates.AUTHORITY);
+    Tls rsa = ClientTlsFiles.of(ca, data.resolve(TrainingCertificates.CERT), data.resolve(TrainingCertificates.KEY), false);
+    Tls ec = ClientTlsFiles.of(ca, data.resolve(TrainingCertificates.EC_CERT), data.resolve(TrainingCertificates.EC_KEY), false);
+    try (TrainingLoad secure = new TrainingLoad(connect(rsa), () -> true); TrainingLoad plain = new TrainingLoad(ports.get(0));
+        TrainingLoad second = new TrainingLoad(ports.get(1)); TrainingLoad third = new TrainingLoad(ports.get(2))) {
+      plain.handLeadershipTo(second);
+      secure.asKubernetes(OBJECTS);
+      second.handLeadershipTo(plain);
+      third.handLeadershipTo(plain);
+      secure.asKubernetes(OBJECTS);
+      second.asKubernetes(OBJECTS / 3);
+      // Two members are a quorum, and get through the rest sooner.
+      thirdMember.destroyForcibly();
+      for (int i = 0; i < Math.min(CONNECTIONS, TrainingLoad.MOST_CALLS / 4); i++) {
+        ManagedChannel channel = connect(i % 4 == 0 ? rsa : ec);
+        MaintenanceGrpc.newBlockingStub(channel).withDeadlineAfter(HANDSHAKE_SECONDS, TimeUnit.SECONDS).status(StatusRequest.getDefaultInstance());
+        channel.shutdownNow();
+      }
+      probe(ec);
+      plain.run(ports.get(0));
+    }
+  }
+
+  /** Each channel has its own TLS context and so makes a full handshake, as Go clients do. */
+  private ManagedChannel connect(Tls tls) throws IOException {
+    SslContextBuilder context = GrpcSslContexts.forClient().trustManager(tls.trustManager()).keyManager(tls.keyManager().orElseThrow());
+    return NettyChannelBuilder.forAddress("127.0.0.1", ports.get(2 * MEMBERS)).sslContext(context.build()).build();
+  }
+
+  private void probe(Tls tls) throws IOException {
     try {
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(null, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), null);
-      for (int i = 0; i < HANDSHAKES; i++) {
+      context.init(new KeyManager[] {tls.keyManager().orElseThrow()}, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), null);
+      // The second connection resumes the session of the first.
+      for (int i = 0; i < 2; i++) {
         try (Socket socket = context.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), ports.get(2 * MEMBERS))) {
           socket.setSoTimeout((int) TimeUnit.SECONDS.toMillis(HANDSHAKE_SECONDS));
           socket.getOutputStream().write("GET /health HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
           socket.getInputStream().readAllBytes();
         }
-        grpcOverTls(ports.get(2 * MEMBERS));
       }
     } catch (GeneralSecurityException e) {
       throw new IOException("no TLS", e);
     }
   }
 
-  private static void grpcOverTls(int port) throws IOException {
-    ManagedChannel channel =
-        NettyChannelBuilder.forAddress("127.0.0.1", port)
-            .sslContext(GrpcSslContexts.forClient().sslProvider(SslProvider.JDK).trustManager(InsecureTrustManagerFactory.INSTANCE).build()).build();
-    MaintenanceGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS).status(StatusRequest.getDefaultInstance());
-    channel.shutdownNow();
-  }
-
   private String peerUrl(int member) {
     return "https://127.0.0.1:" + ports.get(MEMBERS + member);
   }
 
-  /** So that the classes of TLS are in the cache, those of connections between members with files and those of a port with a certificate that is made. */
-  private List<String> tls(int member) {
-    List<String> flags =
-        new ArrayList<>(
-            List.of(
-                "--peer-cert-file=" + data.resolve(TrainingCertificates.CERT), "--peer-key-file=" + data.resolve(TrainingCertificates.KEY),
-                "--peer-trusted-ca-file=" + data.resolve(TrainingCertificates.AUTHORITY)));
-    if (member == 0) {
-      flags.add("--auto-tls");
-    }
-    return flags;
+  private List<String> tls() {
+    Path ca = data.resolve(TrainingCertificates.AUTHORITY);
+    return List.of(
+        "--peer-cert-file=" + data.resolve(TrainingCertificates.CERT), "--peer-key-file=" + data.resolve(TrainingCertificates.KEY), "--peer-trusted-ca-file=" + ca,
+        "--cert-file=" + data.resolve(TrainingCertificates.EC_CERT), "--key-file=" + data.resolve(TrainingCertificates.EC_KEY), "--trusted-ca-file=" + ca,
+        "--peer-client-cert-auth", "--client-cert-auth");
   }
 
   private Process start(int member, String options) throws IOException {
@@ -182,11 +198,11 @@ public final class TrainingRun {
                 "--advertise-client-urls=" + client,
                 "--listen-peer-urls=" + peerUrl(member),
                 "--initial-advertise-peer-urls=" + peerUrl(member),
-                "--initial-cluster=m0=" + peerUrl(0) + ",m1=" + peerUrl(1))
+                "--initial-cluster=m0=" + peerUrl(0) + ",m1=" + peerUrl(1) + ",m2=" + peerUrl(2))
             .directory(dist.resolve("lib").toFile())
             .redirectErrorStream(true)
             .redirectOutput(data.resolve(member + ".log").toFile());
-    builder.command().addAll(tls(member));
+    builder.command().addAll(tls());
     builder.environment().keySet().removeIf(name -> name.startsWith("ETCD_"));
     // The cache is made for the default collector, whichever one the build's own JVMs are given.
     builder.environment().replaceAll((name, value) -> name.contains("JAVA_") ? value.replaceAll("-XX:\\+Use\\w+GC\\b", "") : value);
