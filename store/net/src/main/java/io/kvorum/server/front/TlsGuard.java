@@ -27,7 +27,7 @@ final class TlsGuard extends ChannelInboundHandlerAdapter {
    * @param behind name of that handler
    */
   static void install(ChannelPipeline pipeline, String behind, IncomingTls tls, IncomingTls.Speaks speaks) {
-    pipeline.addBefore(behind, null, tls.handler(pipeline.channel().alloc(), speaks));
+    pipeline.addBefore(behind, null, tls.handler(pipeline.channel(), speaks));
     pipeline.addBefore(behind, null, new TlsGuard(tls));
   }
 

@@ -3,7 +3,7 @@ package io.kvorum.server.tls;
 import io.kvorum.client.x509.CertificateChains;
 import io.kvorum.client.x509.SubjectNames;
 import io.kvorum.server.base.ProcessLimits;
-import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
 import java.math.BigInteger;
 import java.net.InetSocketAddress;
@@ -11,16 +11,13 @@ import java.net.SocketAddress;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
@@ -36,9 +33,12 @@ import javax.net.ssl.SSLSession;
  * Refusals are logged in etcd's words.
  */
 public final class IncomingTls {
-  private static final long HANDSHAKE_MILLIS = 10_000;
+  private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
+
+  /** gRPC's clients give up after 20 s, so a handshake that begins later would be wasted. */
+  private static final Duration HANDSHAKE_WAIT_MAX = Duration.ofSeconds(15);
+
   private static final long LOOKUP_MILLIS = 5_000;
-  private static final long IDLE_SECONDS = 10;
 
   private final RejectedConnectionLog rejections;
   private final TlsSettings settings;
@@ -46,7 +46,7 @@ public final class IncomingTls {
   private final CurrentContext http;
   private final CurrentContext grpc;
   private final CurrentContext both;
-  private final Executor handshakes;
+  private final HandshakeQueue handshakes;
 
   /** Whose connections they are. */
   public enum Side {
@@ -78,35 +78,22 @@ public final class IncomingTls {
     this.grpc = context(List.of(Contexts.HTTP2));
     // As etcd: who offers both gets HTTP/2, and on it gRPC and plain HTTP alike.
     this.both = context(List.of(Contexts.HTTP2, Contexts.HTTP1)).prepared();
-    this.handshakes = executor();
+    this.handshakes = new HandshakeQueue(Math.max(1, ProcessLimits.ofProcess().cores() / 2), HANDSHAKE_TIMEOUT, HANDSHAKE_WAIT_MAX);
   }
 
   private CurrentContext context(List<String> protocols) {
     return new CurrentContext(files, (material, expiry) -> Contexts.server(settings, material, expiry, protocols));
   }
 
-  /** The public key work of handshakes takes milliseconds that calls on the same event loop must not wait for. Bounded by the connections, each has one task. */
-  private static Executor executor() {
-    int threads = Math.max(1, ProcessLimits.ofProcess().cores() / 2);
-    ThreadPoolExecutor executor =
-        new ThreadPoolExecutor(
-            threads, threads, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> Thread.ofPlatform().daemon().name("tls-handshake").unstarted(task));
-    executor.allowCoreThreadTimeOut(true);
-    return executor;
-  }
-
   /** The handler of a new connection. */
-  public SslHandler handler(ByteBufAllocator allocator, Speaks speaks) {
+  public SslHandler handler(Channel channel, Speaks speaks) {
     CurrentContext context =
         switch (speaks) {
           case HTTP -> http;
           case GRPC -> grpc;
           case BOTH -> both;
         };
-    SSLEngine engine = context.get().newEngine(allocator);
-    SslHandler handler = new SslHandler(engine, handshakes);
-    handler.setHandshakeTimeoutMillis(HANDSHAKE_MILLIS);
-    return handler;
+    return handshakes.handler(channel, context.get().newEngine(channel.alloc()));
   }
 
   /**
