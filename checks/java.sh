@@ -52,7 +52,6 @@ out=$(mktemp -d)
 trap 'rm -rf "$out"' EXIT
 classes=$(find . -path ./e2e -prune -o \( -path '*/target/classes' -o -path '*/target/test-classes' \) -prune -printf '%p:')
 libraries=$(find store/server/target/quarkus-app/lib operator/target/quarkus-app/lib discovery/target/lib -name '*.jar' ! -name 'kvorum-*' -printf '%p:')
-libraries+=$(find store/native/target -name '*AmazonCorrettoCryptoProvider-*.jar' -printf '%p:')
 "$jdk/bin/javac" "${inside[@]/#/-J}" -d "$out" -proc:none -implicit:none --release 25 -XDcompilePolicy=simple --should-stop=ifError=FLOW \
 	-processorpath "$(<"$tools")" "-Xplugin:ErrorProne$off" -Werror -Xmaxwarns 1000 \
 	-Xlint:all,-processing,-serial,-classfile,-this-escape,-requires-automatic,-options,-path,-try \

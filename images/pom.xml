@@ -524,7 +524,10 @@
                       </path>
                       <path>
                         <from>${project.build.directory}/store</from>
-                        <excludes>opt/kvorum/bin,opt/kvorum/bin/**,opt/kvorum/lib/kvorum.aot</excludes>
+                        <excludes>opt/kvorum/bin,opt/kvorum/bin/**,opt/kvorum/lib/kvorum.aot,opt/kvorum/lib/native/*Corretto*</excludes>
+                      </path>
+                      <path>
+                        <from>${other}/store</from>
                       </path>
                       <path>
                         <from>${commands}</from>
@@ -613,6 +616,9 @@
                       <arg value="${jmods}"/>
                       <arg line="--add-modules ${runtime.modules} ${runtime.options} --output '${other}/runtime/opt/java'"/>
                     </exec>
+                    <copy todir="${other}/store/opt/kvorum/lib/native">
+                      <fileset dir="${project.basedir}/../store/server/target/corretto/Linux-${other.platform}"/>
+                    </copy>
                     <echo message="The images for ${kvorum.image.other} have no start-up cache, which only a machine of their own can make: they start slower."/>
                   </target>
                 </configuration>

@@ -53,6 +53,7 @@ store() { # architecture runtime folder: the program as it is used
 	cp -al "$staged/store/opt/kvorum/." "$3/"
 	ln -s kvorum "$3/bin/etcd"
 	[ "$1" = "$own" ] || rm -f "$3/lib/kvorum.aot"
+	[ "$1" = "$own" ] || cp -alf "$staged/other/store/opt/kvorum/." "$3/"
 	cp -al "$2" "$3/lib/runtime"
 	# kvorum up and kvorum console, which the store's launcher runs with that runtime.
 	mkdir -p "$3/lib/operator/bin"
@@ -87,7 +88,7 @@ plugin() { # architecture runtime
 	cp "$tree/operator/target/kvorum-operator/bin/kvorum-operator" "$to/bin/kubectl-kvorum"
 	cp -al "$staged/operator/opt/kvorum/lib" "$to/lib"
 	cp -alL "$staged/store/opt/kvorum" "$to/lib/store" # for get, put and undo
-	rm -f "$to"/lib/{kvorum-operator.aot,jvm.options,store/lib/kvorum.aot}
+	rm -f "$to"/lib/{kvorum-operator.aot,jvm.options,store/lib/kvorum.aot,store/lib/native/*Corretto*}
 	cp -alL "$2" "$to/lib/runtime" # krew refuses an archive with symbolic links
 	licences "$to"
 	archive "$out/kubectl-kvorum-$version-linux-$1.tar.gz" "$to"

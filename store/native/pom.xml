@@ -29,6 +29,13 @@
       <groupId>io.kvorum</groupId>
       <artifactId>kvorum-server</artifactId>
       <version>${project.version}</version>
+      <exclusions>
+        <exclusion>
+          <!-- The executable takes the jar of its own architecture. -->
+          <groupId>software.amazon.cryptools</groupId>
+          <artifactId>AmazonCorrettoCryptoProvider</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <!-- Knows which of Netty's classes must not be initialized by the build. It changes Netty's allocator, so the JVM build does not have it. -->
@@ -36,10 +43,9 @@
       <artifactId>quarkus-netty</artifactId>
     </dependency>
     <dependency>
-      <!-- Corretto substitutes private methods of it, so run the static analysis and test an executable after an update. -->
       <groupId>software.amazon.cryptools</groupId>
       <artifactId>AmazonCorrettoCryptoProvider</artifactId>
-      <version>2.5.0</version>
+      <version>${corretto.version}</version>
       <classifier>${corretto.classifier}</classifier>
     </dependency>
     <dependency>

@@ -34,6 +34,21 @@
       <artifactId>quarkus-arc</artifactId>
     </dependency>
     <dependency>
+      <!-- Its classes serve both architectures. -->
+      <groupId>software.amazon.cryptools</groupId>
+      <artifactId>AmazonCorrettoCryptoProvider</artifactId>
+      <version>${corretto.version}</version>
+      <classifier>linux-x86_64</classifier>
+    </dependency>
+    <dependency>
+      <!-- Only its library is used. -->
+      <groupId>software.amazon.cryptools</groupId>
+      <artifactId>AmazonCorrettoCryptoProvider</artifactId>
+      <version>${corretto.version}</version>
+      <classifier>linux-aarch_64</classifier>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
       <!-- Comes with protobuf-java-util. -->
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>
@@ -118,6 +133,18 @@
                     <filter token="JVM_FLAGS" value="${kvorum.jvm.flags}"/>
                   </filterset>
                 </copy>
+                <!-- Both libraries have the same name. images/pom.xml takes the one for the other architecture. -->
+                <unzip src="${software.amazon.cryptools:AmazonCorrettoCryptoProvider:jar:linux-x86_64}" dest="${project.build.directory}/corretto/Linux-amd64">
+                  <patternset includes="**/*.so"/>
+                  <mapper type="flatten"/>
+                </unzip>
+                <unzip src="${software.amazon.cryptools:AmazonCorrettoCryptoProvider:jar:linux-aarch_64}" dest="${project.build.directory}/corretto/Linux-aarch64">
+                  <patternset includes="**/*.so"/>
+                  <mapper type="flatten"/>
+                </unzip>
+                <copy todir="${kvorum.dist}/lib/native">
+                  <fileset dir="${project.build.directory}/corretto/${os.name}-${os.arch}" erroronmissingdir="false"/>
+                </copy>
                 <chmod dir="${kvorum.dist}/bin" includes="*" perm="755"/>
                 <symlink link="${kvorum.dist}/bin/etcd" resource="kvorum" overwrite="true"/>
                 <echo file="${kvorum.dist}/lib/kvorum.jdk" message="${java.home}${line.separator}"/>
@@ -143,6 +170,7 @@
                 <exec executable="${java.home}/bin/java" failonerror="${kvorum.aot.required}">
                   <arg value="-Dkvorum.aot.required=${kvorum.aot.required}"/>
                   <arg line="${kvorum.jvm.flags}"/>
+                  <arg line="-XX:TieredStopAtLevel=1"/>
                   <arg value="-cp"/>
                   <arg value="${kvorum.dist}/lib/kvorum.jar"/>
                   <arg value="io.kvorum.server.process.training.TrainingRun"/>

@@ -1,6 +1,8 @@
 package io.kvorum.graal;
 
 import io.kvorum.server.process.Main;
+import io.kvorum.server.process.crypto.CorrettoLibrary;
+import io.kvorum.server.process.crypto.FastSignatures;
 import io.quarkus.runtime.annotations.QuarkusMain;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -38,7 +40,7 @@ public final class NativeMain {
     // GraalVM leaves this call to programs that parse the runtime options themselves. Without it, a
     // client that disconnects kills the process with SIGPIPE.
     VMRuntime.initialize();
-    Security.insertProviderAt(new FastSignatures(Corretto::provider), 1);
+    Security.insertProviderAt(new FastSignatures(CorrettoLibrary::provider), 1);
     Main.main(args);
   }
 }

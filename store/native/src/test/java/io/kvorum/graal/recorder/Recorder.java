@@ -34,7 +34,7 @@ public final class Recorder {
 
   /**
    * These callers need no entries: Quarkus registers what it and its libraries need, and the
-   * compiler is substituted.
+   * compiler is substituted. So is the list of Corretto's algorithms, which has its own metadata.
    */
   private static final List<String> PROVIDED_FOR =
       List.of(
@@ -43,6 +43,7 @@ public final class Recorder {
           "org.jboss.",
           "org.slf4j.",
           "jakarta.",
+          "com.amazon.corretto.",
           "net.openhft.compiler.");
 
   /** This class looks up each method of a handler, but calls none of them. */

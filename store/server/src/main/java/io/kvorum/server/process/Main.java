@@ -10,6 +10,7 @@ import io.kvorum.server.config.Parsed;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.logging.LogSettings;
 import io.kvorum.server.logging.Logging;
+import io.kvorum.server.process.crypto.FastSignatures;
 import io.kvorum.server.runtime.directory.DataState;
 import io.kvorum.server.runtime.directory.StartException;
 import io.quarkus.runtime.Quarkus;
@@ -104,6 +105,7 @@ public final class Main {
           System.exit(1);
         }
         SmallContainer.limitAllocators(ProcessLimits.ofProcess());
+        FastSignatures.install();
         Quarkus.run(Application.class, source.arguments(arguments));
       }
     }

@@ -1,4 +1,4 @@
-package io.kvorum.graal;
+package io.kvorum.server.process.crypto;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -24,10 +24,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
-/** Compares the provider, with the real library behind it, to the JDK alone. */
-@EnabledOnOs(
-    value = OS.LINUX,
-    architectures = {"amd64", "aarch64"})
+/** Compares the provider, with the x86-64 library of its jar behind it, to the JDK alone. */
+@EnabledOnOs(value = OS.LINUX, architectures = "amd64")
 class FastSignaturesTest {
   private static final byte[] DATA = new byte[130];
 

@@ -1,4 +1,4 @@
-package io.kvorum.graal;
+package io.kvorum.server.process.crypto;
 
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,4 +1,4 @@
-package io.kvorum.graal;
+package io.kvorum.server.process.crypto;
 
 import java.math.BigInteger;
 import java.security.AlgorithmParameters;
@@ -22,18 +22,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.WeakHashMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * A security provider that hands the signatures of TLS handshakes to a faster one, for RSA and
  * P-256 keys. The JDK keeps all other keys, and those that the faster provider refuses, so the same
  * certificates are accepted with and without it.
  */
-final class FastSignatures extends Provider {
+public final class FastSignatures extends Provider {
   /** A command or an agent needs only a few signatures, which do not pay for loading a library. */
   static final int SIGNATURES_BEFORE_LOADING = 16;
 
+  private static final String NAME = "KvorumSignatures";
   private static final BigInteger P256_ORDER =
       new BigInteger("ffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551", 16);
 
@@ -44,8 +47,8 @@ final class FastSignatures extends Provider {
   private final transient Map<PrivateKey, PrivateKey> converted =
       Collections.synchronizedMap(new WeakHashMap<>());
 
-  FastSignatures(Supplier<Optional<Provider>> faster) {
-    super("KvorumSignatures", "1", "Signs and verifies with a faster provider");
+  public FastSignatures(Supplier<Optional<Provider>> faster) {
+    super(NAME, "1", "Signs and verifies with a faster provider");
     this.faster = faster;
     for (String algorithm : List.of("RSASSA-PSS", "SHA256withECDSA")) {
       putService(
@@ -56,6 +59,32 @@ final class FastSignatures extends Provider {
             }
           });
     }
+  }
+
+  /**
+   * Registers the provider on Linux, unless the native executable has done that. Providers that the
+   * user has put before the JDK's keep their precedence. A JVM is slow to load the library, so that
+   * happens in the background while the JDK signs.
+   */
+  public static void install() {
+    if (!System.getProperty("os.name").equals("Linux") || Security.getProvider(NAME) != null) {
+      return;
+    }
+    CompletableFuture<Void> needed = new CompletableFuture<>();
+    CompletableFuture<Optional<Provider>> loaded =
+        needed
+            .thenApplyAsync(
+                _ -> CorrettoLibrary.provider(),
+                Thread.ofPlatform().daemon().name("load-corretto")::start)
+            .exceptionally(_ -> Optional.empty());
+    Supplier<Optional<Provider>> ifLoaded =
+        () -> {
+          needed.complete(null);
+          return loaded.getNow(Optional.empty());
+        };
+    int jdk =
+        Stream.of(Security.getProviders()).map(Provider::getName).toList().indexOf("SunRsaSign");
+    Security.insertProviderAt(new FastSignatures(ifLoaded), jdk + 1);
   }
 
   private Optional<Provider> fasterFor(Key key) {

@@ -1,4 +1,4 @@
-package io.kvorum.graal;
+package io.kvorum.server.process.crypto;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -14,12 +14,12 @@ import org.junit.jupiter.api.io.TempDir;
 class SharedLibraryTest {
   @Test
   void onlyTheWholeLibraryIsComplete(@TempDir Path directory) throws IOException {
-    Path file = directory.resolve(Corretto.LIBRARY);
+    Path file = directory.resolve(CorrettoLibrary.FILE);
     assertThat(SharedLibrary.isComplete(file)).as("a missing file").isFalse();
 
     byte[] whole;
     try (InputStream in =
-        AmazonCorrettoCryptoProvider.class.getResourceAsStream(Corretto.LIBRARY)) {
+        AmazonCorrettoCryptoProvider.class.getResourceAsStream(CorrettoLibrary.FILE)) {
       whole = in.readAllBytes();
     }
     for (int size : new int[] {0, 63, 64, 1_000_000, whole.length - 1, whole.length}) {
