@@ -386,13 +386,16 @@ public final class GrpcStoreAdmin implements StoreAdmin, AutoCloseable {
 
   /** As {@link #write}; this refusal means that it is done already. */
   void writeUnlessDone(EtcdError done, List<Endpoint> through, Function<Endpoint, ?> what) throws StoreException {
-    try {
-      write(through, what);
-    } catch (StoreException e) {
-      if (!e.getMessage().endsWith(done.text())) {
+    write(through, member -> {
+      try {
+        return what.apply(member);
+      } catch (StatusRuntimeException e) {
+        if (done.is(e.getStatus())) {
+          return done;
+        }
         throw e;
       }
-    }
+    });
   }
 
   private static StoreException failure(Endpoint member, StatusRuntimeException e) {

@@ -9,6 +9,7 @@ import io.grpc.HandlerRegistry;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
 import io.grpc.ServerMethodDefinition;
+import io.grpc.Status;
 import io.grpc.stub.ServerCalls;
 import io.kvorum.client.EtcdError;
 import io.kvorum.operator.quota.QuotaChange;
@@ -73,7 +74,21 @@ class AdminWritesTest {
     assertThat(longDeadlines).containsExactly("UserAdd", "UserChangePassword", "Authenticate");
   }
 
+  @Test
+  void onlyTheExactRefusalMeansThatAWriteIsDone() throws Exception {
+    Status done = EtcdError.MEMBER_NOT_FOUND.status();
+    Status quoted = Status.UNAVAILABLE.withDescription("no upstream: " + done.getDescription());
+
+    admin.removeMember(List.of(member("a", ".*", done)), 1);
+    assertThatThrownBy(() -> admin.removeMember(List.of(member("b", ".*", quoted)), 1))
+        .hasMessageStartingWith("b: no upstream");
+  }
+
   private Endpoint member(String name, String failingMethods) throws IOException {
+    return member(name, failingMethods, EtcdError.TIMED_OUT.status());
+  }
+
+  private Endpoint member(String name, String failingMethods, Status error) throws IOException {
     HandlerRegistry everyMethod =
         new HandlerRegistry() {
           @Override
@@ -92,7 +107,7 @@ class AdminWritesTest {
                         longDeadlines.add(method);
                       }
                       if (method.matches(failingMethods)) {
-                        response.onError(EtcdError.TIMED_OUT.exception());
+                        response.onError(error.asRuntimeException());
                       } else {
                         response.onNext(AuthEnableResponse.getDefaultInstance());
                         response.onCompleted();

@@ -127,7 +127,7 @@ final class FlagValues {
     try {
       GoSyntax.integer(value, BigInteger.ZERO, UINT32_MAX);
     } catch (IllegalArgumentException e) {
-      String reason = e.getMessage().equals("parse error") ? "invalid syntax" : e.getMessage();
+      String reason = e instanceof NumberFormatException ? "invalid syntax" : e.getMessage();
       throw new IllegalArgumentException("strconv.ParseUint: parsing " + GoSyntax.quote(value) + ": " + reason, e);
     }
   }

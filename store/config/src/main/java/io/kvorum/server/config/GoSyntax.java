@@ -17,12 +17,12 @@ public final class GoSyntax {
   /**
    * A whole number, decimal or with prefix 0x, 0o, 0b.
    *
-   * @throws IllegalArgumentException "parse error" or "value out of range"
+   * @throws IllegalArgumentException "value out of range", or a NumberFormatException with "parse error"
    */
   static long integer(String text, BigInteger low, BigInteger high) {
     BigInteger value = integer(text);
     if (value.compareTo(low) < 0) {
-      throw new IllegalArgumentException(low.signum() == 0 ? "parse error" : "value out of range");
+      throw low.signum() == 0 ? new NumberFormatException("parse error") : new IllegalArgumentException("value out of range");
     }
     if (value.compareTo(high) > 0) {
       throw new IllegalArgumentException("value out of range");
@@ -53,7 +53,7 @@ public final class GoSyntax {
       }
       value = new BigInteger(digits, radix);
     } catch (NumberFormatException e) {
-      throw new IllegalArgumentException("parse error");
+      throw new NumberFormatException("parse error");
     }
     return negative ? value.negate() : value;
   }
