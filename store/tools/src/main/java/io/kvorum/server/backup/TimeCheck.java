@@ -23,6 +23,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -65,6 +66,7 @@ public final class TimeCheck {
   private final Selection selection;
   private final Stamp wanted;
   private final Chain chain;
+  private final Set<PublishedBackup> chained;
   private final WorkListener work;
   private final NearbyTimes nearby;
   private Optional<String> doubt = Optional.empty();
@@ -91,6 +93,7 @@ public final class TimeCheck {
     this.selection = selection;
     this.wanted = new Stamp(0, time.toEpochMilli());
     this.chain = chain;
+    this.chained = Set.copyOf(chain.backups());
     this.work = work;
     this.nearby = new NearbyTimes(wanted.millis());
     this.neededBackups = selection.chain().backups().size();
@@ -129,7 +132,7 @@ public final class TimeCheck {
     check.readLog();
     Map<Long, Long> revisions = new HashMap<>();
     backups.stream()
-        .filter(other -> !longest.backups().contains(other))
+        .filter(other -> !check.chained.contains(other))
         .forEach(other -> check.compare(other, revisions));
     check.compareEnds(revisions);
     return check.decide(revisions, scratch, err);
@@ -146,7 +149,7 @@ public final class TimeCheck {
 
   private void readLog() throws IOException {
     var all = selection.history().backups();
-    all.forEach(backup -> nearby.addBackup(backup.manifest(), chain.backups().contains(backup)));
+    all.forEach(backup -> nearby.addBackup(backup.manifest(), chained.contains(backup)));
     highIndex = agreed.index();
     for (int i = 0; i < chain.backups().size(); i++) {
       PublishedBackup backup = chain.backups().get(i);
