@@ -27,7 +27,10 @@ public final class Api {
   /** Longest message in a status. */
   public static final int MESSAGE = 2048;
 
-  /** A duration as Kubernetes users write it: whole numbers of ms, s, m, h or d (24 hours), e.g. {@code 1h30m}. */
+  /**
+   * A duration as Kubernetes users write it: whole numbers of ms, s, m, h or d (24 hours), e.g.
+   * {@code 1h30m}.
+   */
   public static final String DURATION = "^([0-9]{1,6}(ms|s|m|h|d))+$";
 
   /** A {@link #DURATION} that CEL's duration() can read, which knows no days. */
@@ -39,7 +42,10 @@ public final class Api {
   /** A bucket's name, as the store's backup commands take it. */
   public static final String BUCKET = "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$";
 
-  /** Where in a bucket, as the store's backup commands take it; the operator takes slashes off both ends. */
+  /**
+   * Where in a bucket, as the store's backup commands take it; the operator takes slashes off both
+   * ends.
+   */
   public static final String PREFIX = "^/*([A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*)?/*$";
 
   /** One line of text. */
@@ -53,7 +59,10 @@ public final class Api {
 
   private Api() {}
 
-  /** The duration that {@link #DURATION} describes; an illegal text is an {@link IllegalArgumentException}. */
+  /**
+   * The duration that {@link #DURATION} describes; an illegal text is an {@link
+   * IllegalArgumentException}.
+   */
   public static Duration duration(String text) {
     if (!text.matches(DURATION)) {
       throw new IllegalArgumentException("not a duration: " + text);
@@ -62,18 +71,23 @@ public final class Api {
     Matcher part = PART.matcher(text);
     while (part.find()) {
       long number = Long.parseLong(part.group(1));
-      sum = sum.plus(switch (part.group(2)) {
-        case "ms" -> Duration.ofMillis(number);
-        case "s" -> Duration.ofSeconds(number);
-        case "m" -> Duration.ofMinutes(number);
-        case "d" -> Duration.ofDays(number);
-        default -> Duration.ofHours(number);
-      });
+      sum =
+          sum.plus(
+              switch (part.group(2)) {
+                case "ms" -> Duration.ofMillis(number);
+                case "s" -> Duration.ofSeconds(number);
+                case "m" -> Duration.ofMinutes(number);
+                case "d" -> Duration.ofDays(number);
+                default -> Duration.ofHours(number);
+              });
     }
     return sum;
   }
 
-  /** An id of a member or cluster as statuses show it: lower-case hexadecimal without leading zeros, empty for 0. */
+  /**
+   * An id of a member or cluster as statuses show it: lower-case hexadecimal without leading zeros,
+   * empty for 0.
+   */
   public static String id(long id) {
     return id == 0 ? "" : Long.toHexString(id);
   }

@@ -10,18 +10,21 @@ import java.util.Set;
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record Condition(
     @JsonPropertyDescription("The type of the condition, for example Ready.")
-        @Required @Size(max = 64) String type,
-    @JsonPropertyDescription("True, False or Unknown.")
-        @Required Status status,
-    @JsonPropertyDescription("A machine-readable reason for the status.")
-        @Required @Size(max = 128) String reason,
+        @Required
+        @Size(max = 64)
+        String type,
+    @JsonPropertyDescription("True, False or Unknown.") @Required Status status,
+    @JsonPropertyDescription("A machine-readable reason for the status.") @Required @Size(max = 128)
+        String reason,
     @JsonPropertyDescription("A human-readable explanation of the status, and what to do about it.")
-        @Size(max = Api.MESSAGE) String message,
-    @JsonPropertyDescription("When the status last changed.")
-        @Size(max = 64) String lastTransitionTime,
+        @Size(max = Api.MESSAGE)
+        String message,
+    @JsonPropertyDescription("When the status last changed.") @Size(max = 64)
+        String lastTransitionTime,
     @JsonPropertyDescription("The generation of the resource that the condition describes.")
         Long observedGeneration) {
-  private static final Set<String> GOOD_WHEN_FALSE = Set.of("Progressing", "Degraded", "OperatorAttention", "Stalled");
+  private static final Set<String> GOOD_WHEN_FALSE =
+      Set.of("Progressing", "Degraded", "OperatorAttention", "Stalled");
 
   public Condition {
     message = Api.orEmpty(message);
@@ -31,7 +34,8 @@ public record Condition(
   /** Whether it is not as it should be: most are good when they hold, some when they do not. */
   public boolean trouble() {
     // A healthy cluster may have no version to return to.
-    return !"RollbackPossible".equals(type) && status != (GOOD_WHEN_FALSE.contains(type) ? Status.FALSE : Status.TRUE);
+    return !"RollbackPossible".equals(type)
+        && status != (GOOD_WHEN_FALSE.contains(type) ? Status.FALSE : Status.TRUE);
   }
 
   /** It holds, or it does not, or nobody knows. */

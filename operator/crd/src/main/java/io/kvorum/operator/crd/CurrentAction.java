@@ -6,52 +6,67 @@ import io.fabric8.generator.annotation.Size;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 
-/** The one procedure that is under way. It is written before each of its steps, so that whoever reads it after a crash can finish. */
+/**
+ * The one procedure that is under way. It is written before each of its steps, so that whoever
+ * reads it after a crash can finish.
+ */
 @RecordBuilder
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record CurrentAction(
-    @JsonPropertyDescription("The type of the procedure.")
-        Type type,
-    @JsonPropertyDescription("The member that the procedure affects. Empty if it affects the whole cluster.")
-        @Size(max = Api.NAME) String member,
-    @JsonPropertyDescription("The step that comes next or is being confirmed.")
-        @Size(max = 64) String step,
-    @JsonPropertyDescription("When the procedure started.")
-        @Size(max = 64) String startedAt,
-    @JsonPropertyDescription("When the procedure is abandoned if it has not finished. Progress of its member postpones this.")
-        @Size(max = 64) String deadline,
-    @JsonPropertyDescription("How many times the current step has been attempted.")
-        Integer attempt,
-    @JsonPropertyDescription("When the current step started.")
-        @Size(max = 64) String stepSince,
-    @JsonPropertyDescription("During a leadership transfer, the member that should become the leader.")
-        @Size(max = Api.NAME) String target,
+    @JsonPropertyDescription("The type of the procedure.") Type type,
     @JsonPropertyDescription(
-        "The Raft term in which the transfer was requested. Only a higher term confirms it. For an in-place restore, the highest revision "
-            + "that a client may have seen before.")
+            "The member that the procedure affects. Empty if it affects the whole cluster.")
+        @Size(max = Api.NAME)
+        String member,
+    @JsonPropertyDescription("The step that comes next or is being confirmed.") @Size(max = 64)
+        String step,
+    @JsonPropertyDescription("When the procedure started.") @Size(max = 64) String startedAt,
+    @JsonPropertyDescription(
+            "When the procedure is abandoned if it has not finished. Progress of its member"
+                + " postpones this.")
+        @Size(max = 64)
+        String deadline,
+    @JsonPropertyDescription("How many times the current step has been attempted.") Integer attempt,
+    @JsonPropertyDescription("When the current step started.") @Size(max = 64) String stepSince,
+    @JsonPropertyDescription(
+            "During a leadership transfer, the member that should become the leader.")
+        @Size(max = Api.NAME)
+        String target,
+    @JsonPropertyDescription(
+            "The Raft term in which the transfer was requested. Only a higher term confirms it. For"
+                + " an in-place restore, the highest revision that a client may have seen before.")
         Long term,
-    @JsonPropertyDescription("The members that were asked to take over the leadership, with or without success.")
-        @Size(max = 16) List<@Size(max = Api.NAME) String> tried,
-    @JsonPropertyDescription("ID of the member that is added or removed, in hexadecimal.")
-        @Size(max = 16) String memberID,
-    @JsonPropertyDescription("UID of the pod that is to be deleted.")
-        @Size(max = 64) String podUID,
-    @JsonPropertyDescription("The members that this procedure has finished.")
-        @Size(max = 32) List<@Size(max = Api.NAME) String> done,
-    @JsonPropertyDescription("The result of the last action: empty while it is unknown, running, done, or an error message.")
-        @Size(max = 1024) String outcome,
-    @JsonPropertyDescription("Name of the KvorumOperation that requested the procedure, if any.")
-        @Size(max = Api.NAME) String operation,
-    @JsonPropertyDescription("A human-readable reason why the procedure started.")
-        @Size(max = 256) String reason,
-    @JsonPropertyDescription("A machine-readable reason why the procedure started.")
-        Cause cause,
-    @JsonPropertyDescription("Whether the PVC of the removed member is kept, regardless of the spec.")
-        Boolean keepVolume,
-    @JsonPropertyDescription("The only member that may become the next leader. Empty allows any member.")
-        @Size(max = Api.NAME) String successor,
     @JsonPropertyDescription(
-        "For a compaction, the revision before which history is removed. For an in-place restore, the highest revision that a client may have seen before.")
+            "The members that were asked to take over the leadership, with or without success.")
+        @Size(max = 16)
+        List<@Size(max = Api.NAME) String> tried,
+    @JsonPropertyDescription("ID of the member that is added or removed, in hexadecimal.")
+        @Size(max = 16)
+        String memberID,
+    @JsonPropertyDescription("UID of the pod that is to be deleted.") @Size(max = 64) String podUID,
+    @JsonPropertyDescription("The members that this procedure has finished.") @Size(max = 32)
+        List<@Size(max = Api.NAME) String> done,
+    @JsonPropertyDescription(
+            "The result of the last action: empty while it is unknown, running, done, or an error"
+                + " message.")
+        @Size(max = 1024)
+        String outcome,
+    @JsonPropertyDescription("Name of the KvorumOperation that requested the procedure, if any.")
+        @Size(max = Api.NAME)
+        String operation,
+    @JsonPropertyDescription("A human-readable reason why the procedure started.") @Size(max = 256)
+        String reason,
+    @JsonPropertyDescription("A machine-readable reason why the procedure started.") Cause cause,
+    @JsonPropertyDescription(
+            "Whether the PVC of the removed member is kept, regardless of the spec.")
+        Boolean keepVolume,
+    @JsonPropertyDescription(
+            "The only member that may become the next leader. Empty allows any member.")
+        @Size(max = Api.NAME)
+        String successor,
+    @JsonPropertyDescription(
+            "For a compaction, the revision before which history is removed. For an in-place"
+                + " restore, the highest revision that a client may have seen before.")
         Long revision) {
   /** The {@link #outcome} of an action that went well. */
   public static final String DONE = "done";

@@ -11,16 +11,21 @@ import java.util.Map;
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record ImageSpec(
     @JsonPropertyDescription(
-        "The image without its tag, for example registry.example/mirror/kvorum. The tag is spec.version. Default: the operator's default image.")
-        @Size(max = 512) String repository,
+            "The image without its tag, for example registry.example/mirror/kvorum. The tag is"
+                + " spec.version. Default: the operator's default image.")
+        @Size(max = 512)
+        String repository,
     @JsonPropertyDescription(
-        "The image digest of each version, for policies that require one, for example {0.4.0: \"sha256:...\"}. A version that is not listed "
-            + "is pulled by its tag.")
-        @Size(max = 64) Map<String, @Pattern("^sha256:[0-9a-f]{64}$") @Size(max = 71) String> digests,
-    @JsonPropertyDescription("The image pull policy.")
-        PullPolicy pullPolicy,
-    @JsonPropertyDescription("Names of image pull Secrets in this namespace. Default: those that the operator was installed with.")
-        @Size(max = 16) List<@Size(max = 253) String> pullSecrets) {
+            "The image digest of each version, for policies that require one, for example {0.4.0:"
+                + " \"sha256:...\"}. A version that is not listed is pulled by its tag.")
+        @Size(max = 64)
+        Map<String, @Pattern("^sha256:[0-9a-f]{64}$") @Size(max = 71) String> digests,
+    @JsonPropertyDescription("The image pull policy.") PullPolicy pullPolicy,
+    @JsonPropertyDescription(
+            "Names of image pull Secrets in this namespace. Default: those that the operator was"
+                + " installed with.")
+        @Size(max = 16)
+        List<@Size(max = 253) String> pullSecrets) {
   /** The operator's default image. */
   public static final ImageSpec DEFAULTS = new ImageSpec("", null, null, List.of());
 

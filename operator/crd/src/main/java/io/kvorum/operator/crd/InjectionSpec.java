@@ -10,19 +10,27 @@ import io.fabric8.generator.annotation.ValidationRule;
 import java.util.List;
 
 /**
- * Which pods may ask for an agent of this cluster, by the label {@code kvorum.io/inject}, and what their users may be given. Pods of the cluster's own namespace
- * may declare any prefix, those of others only what is listed.
+ * Which pods may ask for an agent of this cluster, by the label {@code kvorum.io/inject}, and what
+ * their users may be given. Pods of the cluster's own namespace may declare any prefix, those of
+ * others only what is listed.
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 @ValidationRule(
-    value = "!has(self.namespaces) || self.namespaces.all(one, self.namespaces.exists_one(other, other.name == one.name))",
+    value =
+        "!has(self.namespaces) || self.namespaces.all(one, self.namespaces.exists_one(other,"
+            + " other.name == one.name))",
     message = "each namespace may be listed only once")
 public record InjectionSpec(
     @JsonPropertyDescription(
-        "Whether agents are injected into pods. If false, new pods get no agent, and the users of all workloads are removed from the cluster.")
-        @Default("true") Boolean enabled,
-    @JsonPropertyDescription("Other namespaces whose pods may get an agent, for example [{name: web, prefixes: [shop/web/]}].")
-        @Size(max = 64) List<Allowed> namespaces) {
+            "Whether agents are injected into pods. If false, new pods get no agent, and the users"
+                + " of all workloads are removed from the cluster.")
+        @Default("true")
+        Boolean enabled,
+    @JsonPropertyDescription(
+            "Other namespaces whose pods may get an agent, for example [{name: web, prefixes:"
+                + " [shop/web/]}].")
+        @Size(max = 64)
+        List<Allowed> namespaces) {
   /** Own namespace only. */
   public static final InjectionSpec DEFAULTS = new InjectionSpec(null, null);
 
@@ -35,11 +43,15 @@ public record InjectionSpec(
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record Allowed(
       @JsonPropertyDescription("Name of the namespace.")
-          @Required @Size(min = 1, max = 63) @Pattern("^[a-z0-9]([-a-z0-9]*[a-z0-9])?$") String name,
+          @Required
+          @Size(min = 1, max = 63)
+          @Pattern("^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")
+          String name,
       @JsonPropertyDescription(
-          "The key prefixes that pods in the namespace may request, including longer ones that start with them. If it is empty, the pods can only"
-              + " discover services.")
-          @Size(max = 64) List<@Size(min = 1, max = 512) @Pattern("^[!-+\\--~]+$") String> prefixes) {
+              "The key prefixes that pods in the namespace may request, including longer ones that"
+                  + " start with them. If it is empty, the pods can only discover services.")
+          @Size(max = 64)
+          List<@Size(min = 1, max = 512) @Pattern("^[!-+\\--~]+$") String> prefixes) {
     public Allowed {
       name = Api.orEmpty(name);
       prefixes = prefixes == null ? List.of() : List.copyOf(prefixes);
@@ -48,7 +60,9 @@ public record InjectionSpec(
 
   /** Pods of a namespace may ask for an agent of a cluster in another. */
   public boolean admits(String clusterNamespace, String podNamespace) {
-    return enabled && (clusterNamespace.equals(podNamespace) || namespaces.stream().anyMatch(one -> one.name().equals(podNamespace)));
+    return enabled
+        && (clusterNamespace.equals(podNamespace)
+            || namespaces.stream().anyMatch(one -> one.name().equals(podNamespace)));
   }
 
   /** A pod's user may be given this prefix of keys. */
@@ -56,6 +70,8 @@ public record InjectionSpec(
     return enabled
         && !prefix.isEmpty()
         && (clusterNamespace.equals(podNamespace)
-            || namespaces.stream().filter(one -> one.name().equals(podNamespace)).anyMatch(one -> one.prefixes().stream().anyMatch(prefix::startsWith)));
+            || namespaces.stream()
+                .filter(one -> one.name().equals(podNamespace))
+                .anyMatch(one -> one.prefixes().stream().anyMatch(prefix::startsWith)));
   }
 }

@@ -12,27 +12,31 @@ import java.util.List;
 public record KvorumBackupScheduleStatus(
     @JsonPropertyDescription("The generation of the spec that was last reconciled.")
         Long observedGeneration,
-    @JsonPropertyDescription("The last scheduled time for which a backup was started or recorded as missed.")
-        @Size(max = 64) String lastScheduleTime,
-    @JsonPropertyDescription("The next scheduled time.")
-        @Size(max = 64) String nextScheduleTime,
-    @JsonPropertyDescription("Name of the newest completed KvorumBackup.")
-        @Size(max = Api.NAME) String lastSuccessfulBackup,
-    @JsonPropertyDescription("Name of the newest verified KvorumBackup.")
-        @Size(max = Api.NAME) String lastVerifiedBackup,
-    @JsonPropertyDescription("Name of the running KvorumBackup, if any.")
-        @Size(max = Api.NAME) String active,
+    @JsonPropertyDescription(
+            "The last scheduled time for which a backup was started or recorded as missed.")
+        @Size(max = 64)
+        String lastScheduleTime,
+    @JsonPropertyDescription("The next scheduled time.") @Size(max = 64) String nextScheduleTime,
+    @JsonPropertyDescription("Name of the newest completed KvorumBackup.") @Size(max = Api.NAME)
+        String lastSuccessfulBackup,
+    @JsonPropertyDescription("Name of the newest verified KvorumBackup.") @Size(max = Api.NAME)
+        String lastVerifiedBackup,
+    @JsonPropertyDescription("Name of the running KvorumBackup, if any.") @Size(max = Api.NAME)
+        String active,
     @JsonPropertyDescription("The number of scheduled times for which no backup was taken.")
         Long missedRuns,
     @JsonPropertyDescription("The number of backups started since the schedule was created.")
         Long runs,
     @JsonPropertyDescription("What is wrong with the schedule. Empty if nothing is.")
-        @Size(max = Api.MESSAGE) String message,
-    @JsonPropertyDescription("The conditions Ready and Stalled."
-        + " They need the cluster's spec.extendedStatus.")
-        @Size(max = 8) List<Condition> conditions) {
+        @Size(max = Api.MESSAGE)
+        String message,
+    @JsonPropertyDescription(
+            "The conditions Ready and Stalled." + " They need the cluster's spec.extendedStatus.")
+        @Size(max = 8)
+        List<Condition> conditions) {
   /** Of a schedule that nobody has looked at. */
-  public static final KvorumBackupScheduleStatus EMPTY = new KvorumBackupScheduleStatus(null, null, null, null, null, null, null, null, null, null);
+  public static final KvorumBackupScheduleStatus EMPTY =
+      new KvorumBackupScheduleStatus(null, null, null, null, null, null, null, null, null, null);
 
   public KvorumBackupScheduleStatus {
     lastScheduleTime = Api.orEmpty(lastScheduleTime);

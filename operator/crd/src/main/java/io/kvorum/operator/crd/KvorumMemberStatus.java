@@ -10,43 +10,46 @@ import java.util.List;
 @RecordBuilder
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record KvorumMemberStatus(
-    @JsonPropertyDescription("The member ID, in hexadecimal. Empty until the member has been added to the cluster.")
-        @Size(max = 16) String memberID,
-    @JsonPropertyDescription("The member's role: Learner, Voter or Leader.")
-        Role role,
-    @JsonPropertyDescription("The lifecycle phase of the member.")
-        Phase phase,
-    @JsonPropertyDescription("Name of the member's pod.")
-        @Size(max = Api.NAME) String podName,
-    @JsonPropertyDescription("UID of the member's pod.")
-        @Size(max = 64) String podUID,
-    @JsonPropertyDescription("The node that the member runs on.")
-        @Size(max = Api.NAME) String nodeName,
-    @JsonPropertyDescription("The zone of that node.")
-        @Size(max = 63) String zone,
+    @JsonPropertyDescription(
+            "The member ID, in hexadecimal. Empty until the member has been added to the cluster.")
+        @Size(max = 16)
+        String memberID,
+    @JsonPropertyDescription("The member's role: Learner, Voter or Leader.") Role role,
+    @JsonPropertyDescription("The lifecycle phase of the member.") Phase phase,
+    @JsonPropertyDescription("Name of the member's pod.") @Size(max = Api.NAME) String podName,
+    @JsonPropertyDescription("UID of the member's pod.") @Size(max = 64) String podUID,
+    @JsonPropertyDescription("The node that the member runs on.") @Size(max = Api.NAME)
+        String nodeName,
+    @JsonPropertyDescription("The zone of that node.") @Size(max = 63) String zone,
     @JsonPropertyDescription("Hash of the template that the member's pod was created from.")
-        @Size(max = 128) String templateHash,
-    @JsonPropertyDescription("The version that the member runs.")
-        @Size(max = 64) String version,
-    @JsonPropertyDescription("How many times the pod has been re-created since the member was last healthy.")
+        @Size(max = 128)
+        String templateHash,
+    @JsonPropertyDescription("The version that the member runs.") @Size(max = 64) String version,
+    @JsonPropertyDescription(
+            "How many times the pod has been re-created since the member was last healthy.")
         Integer attempts,
-    @JsonPropertyDescription("When the phase last changed.")
-        @Size(max = 64) String lastTransition,
+    @JsonPropertyDescription("When the phase last changed.") @Size(max = 64) String lastTransition,
     @JsonPropertyDescription("How many Raft log entries the member lags behind the leader.")
         Long lagEntries,
-    @JsonPropertyDescription("When the member was first observed as unhealthy. Empty while it is healthy.")
-        @Size(max = 64) String unhealthySince,
     @JsonPropertyDescription(
-        "True if the member is unhealthy although another member is healthy with the same pod template. A rolling update is then not the cause.")
-        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean failsAlone,
-    @JsonPropertyDescription("The number of consecutive checks in which the member had little lag. A learner is promoted after several.")
+            "When the member was first observed as unhealthy. Empty while it is healthy.")
+        @Size(max = 64)
+        String unhealthySince,
+    @JsonPropertyDescription(
+            "True if the member is unhealthy although another member is healthy with the same pod"
+                + " template. A rolling update is then not the cause.")
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+        boolean failsAlone,
+    @JsonPropertyDescription(
+            "The number of consecutive checks in which the member had little lag. A learner is"
+                + " promoted after several.")
         Integer caughtUp,
-    @JsonPropertyDescription("Why the member needs a restart.")
-        @Size(max = 16) List<@Size(max = 64) String> restartReasons,
-    @JsonPropertyDescription("When the member's container last ran out of memory.")
-        @Size(max = 64) String lastOutOfMemory,
-    @JsonPropertyDescription("The conditions of the member.")
-        @Size(max = 8) List<Condition> conditions) {
+    @JsonPropertyDescription("Why the member needs a restart.") @Size(max = 16)
+        List<@Size(max = 64) String> restartReasons,
+    @JsonPropertyDescription("When the member's container last ran out of memory.") @Size(max = 64)
+        String lastOutOfMemory,
+    @JsonPropertyDescription("The conditions of the member.") @Size(max = 8)
+        List<Condition> conditions) {
   /** Of a member that was just made. */
   public static final KvorumMemberStatus EMPTY = KvorumMemberStatusBuilder.builder().build();
 

@@ -12,23 +12,28 @@ import java.util.List;
 public record KvorumOperationStatus(
     @JsonPropertyDescription("The generation of the spec that was last reconciled.")
         Long observedGeneration,
-    @JsonPropertyDescription("The phase of the operation. Succeeded, Failed and Rejected are final. Rejected means that nothing was changed.")
+    @JsonPropertyDescription(
+            "The phase of the operation. Succeeded, Failed and Rejected are final. Rejected means"
+                + " that nothing was changed.")
         Phase phase,
     @JsonPropertyDescription("The type of the operation, for example TransferLeader.")
-        @Size(max = 64) String type,
-    @JsonPropertyDescription("The current step.")
-        @Size(max = 64) String step,
-    @JsonPropertyDescription("When the operation started.")
-        @Size(max = 64) String startedAt,
-    @JsonPropertyDescription("When the operation finished.")
-        @Size(max = 64) String finishedAt,
+        @Size(max = 64)
+        String type,
+    @JsonPropertyDescription("The current step.") @Size(max = 64) String step,
+    @JsonPropertyDescription("When the operation started.") @Size(max = 64) String startedAt,
+    @JsonPropertyDescription("When the operation finished.") @Size(max = 64) String finishedAt,
     @JsonPropertyDescription("The result of the operation, or what it is waiting for.")
-        @Size(max = Api.MESSAGE) String message,
-    @JsonPropertyDescription("The result of a recovery or a restore, while the cluster scales up again.")
-        @Size(max = Api.MESSAGE) String reached,
-    @JsonPropertyDescription("The conditions Ready, after a success, and Stalled, after a failure or rejection."
-        + " They need the cluster's spec.extendedStatus.")
-        @Size(max = 8) List<Condition> conditions) {
+        @Size(max = Api.MESSAGE)
+        String message,
+    @JsonPropertyDescription(
+            "The result of a recovery or a restore, while the cluster scales up again.")
+        @Size(max = Api.MESSAGE)
+        String reached,
+    @JsonPropertyDescription(
+            "The conditions Ready, after a success, and Stalled, after a failure or rejection."
+                + " They need the cluster's spec.extendedStatus.")
+        @Size(max = 8)
+        List<Condition> conditions) {
   /** Of an operation that nobody has looked at. */
   public static final KvorumOperationStatus EMPTY = KvorumOperationStatusBuilder.builder().build();
 
@@ -40,11 +45,21 @@ public record KvorumOperationStatus(
     startedAt = Api.orEmpty(startedAt);
     finishedAt = Api.orEmpty(finishedAt);
     message = Api.orEmpty(message);
-    reached = reached == null && phase == Phase.RUNNING ? LegacyStatus.reached(message) : Api.orEmpty(reached);
+    reached =
+        reached == null && phase == Phase.RUNNING
+            ? LegacyStatus.reached(message)
+            : Api.orEmpty(reached);
   }
 
   /** Of an operation after which no cluster grows again. */
-  public KvorumOperationStatus(Long observedGeneration, Phase phase, String type, String step, String startedAt, String finishedAt, String message) {
+  public KvorumOperationStatus(
+      Long observedGeneration,
+      Phase phase,
+      String type,
+      String step,
+      String startedAt,
+      String finishedAt,
+      String message) {
     this(observedGeneration, phase, type, step, startedAt, finishedAt, message, null, null);
   }
 

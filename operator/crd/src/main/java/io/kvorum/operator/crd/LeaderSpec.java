@@ -9,9 +9,11 @@ import java.util.List;
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record LeaderSpec(
     @JsonPropertyDescription(
-        "The zones in which the leader should run, in order of preference, for example [eu-1a, eu-1b]. List the zone with the most clients "
-            + "first. Default: the leader stays where it was elected.")
-        @Size(max = 16) List<@Size(max = 63) String> preferredZones) {
+            "The zones in which the leader should run, in order of preference, for example [eu-1a,"
+                + " eu-1b]. List the zone with the most clients first. Default: the leader stays"
+                + " where it was elected.")
+        @Size(max = 16)
+        List<@Size(max = 63) String> preferredZones) {
   public LeaderSpec {
     preferredZones = preferredZones == null ? List.of() : List.copyOf(preferredZones);
   }

@@ -13,21 +13,40 @@ import java.util.List;
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record UpdateSpec(
     @JsonPropertyDescription(
-        "Who restarts the members after a change: Rolling (the operator, one at a time and the leader last) or Manual (you, by deleting pods "
-            + "or with a KvorumOperation).")
-        @Default("Rolling") Strategy strategy,
+            "Who restarts the members after a change: Rolling (the operator, one at a time and the"
+                + " leader last) or Manual (you, by deleting pods or with a KvorumOperation).")
+        @Default("Rolling")
+        Strategy strategy,
     @JsonPropertyDescription(
-        "What happens when only the leader is left to restart. TransferThenRestart transfers its leadership and restarts it. WaitForUser leaves that to you.")
-        @Default("TransferThenRestart") Leader leader,
-    @JsonPropertyDescription("How many seconds a restarted member must stay healthy before the next one is restarted.")
-        @Default("10") @Min(0) @Max(86400) Integer minReadySeconds,
-    @JsonPropertyDescription("How many Raft log entries a member may lag behind the leader and still count as caught up.")
-        @Default("1000") @Min(0) Long maxLagEntries,
-    @JsonPropertyDescription("How many seconds the update of one member may take without progress before it counts as failed.")
-        @Default("1800") @Min(1) @Max(604800) Integer progressDeadlineSeconds,
+            "What happens when only the leader is left to restart. TransferThenRestart transfers"
+                + " its leadership and restarts it. WaitForUser leaves that to you.")
+        @Default("TransferThenRestart")
+        Leader leader,
     @JsonPropertyDescription(
-        "The time windows in which members may be restarted for a change, for example [{schedule: \"0 4 * * *\", durationMinutes: 120}]. Default: any time.")
-        @Size(max = 16) List<Window> maintenanceWindows) {
+            "How many seconds a restarted member must stay healthy before the next one is"
+                + " restarted.")
+        @Default("10")
+        @Min(0)
+        @Max(86400)
+        Integer minReadySeconds,
+    @JsonPropertyDescription(
+            "How many Raft log entries a member may lag behind the leader and still count as caught"
+                + " up.")
+        @Default("1000")
+        @Min(0)
+        Long maxLagEntries,
+    @JsonPropertyDescription(
+            "How many seconds the update of one member may take without progress before it counts"
+                + " as failed.")
+        @Default("1800")
+        @Min(1)
+        @Max(604800)
+        Integer progressDeadlineSeconds,
+    @JsonPropertyDescription(
+            "The time windows in which members may be restarted for a change, for example"
+                + " [{schedule: \"0 4 * * *\", durationMinutes: 120}]. Default: any time.")
+        @Size(max = 16)
+        List<Window> maintenanceWindows) {
   /** Rolling, with a transfer of the leader, at any time. */
   public static final UpdateSpec DEFAULTS = new UpdateSpec(null, null, null, null, null, null);
 
@@ -44,12 +63,19 @@ public record UpdateSpec(
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record Window(
       @JsonPropertyDescription(
-          "When the window opens, as a cron expression with five fields (minute, hour, day of month, month, day of week), for example 0 4 * * 0.")
-          @Required @Size(max = 128) String schedule,
+              "When the window opens, as a cron expression with five fields (minute, hour, day of"
+                  + " month, month, day of week), for example 0 4 * * 0.")
+          @Required
+          @Size(max = 128)
+          String schedule,
       @JsonPropertyDescription("How many minutes the window stays open. Default: 60.")
-          @Min(1) @Max(10080) Integer durationMinutes,
-      @JsonPropertyDescription("Time zone of the schedule, for example Europe/Berlin. Default: UTC.")
-          @Size(max = 64) String timeZone) {
+          @Min(1)
+          @Max(10080)
+          Integer durationMinutes,
+      @JsonPropertyDescription(
+              "Time zone of the schedule, for example Europe/Berlin. Default: UTC.")
+          @Size(max = 64)
+          String timeZone) {
     public Window {
       durationMinutes = durationMinutes == null ? 60 : durationMinutes;
       timeZone = timeZone == null ? "UTC" : timeZone;
