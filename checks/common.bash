@@ -1,13 +1,14 @@
 # Functions that the checks share. They expect the repository's root as the working directory.
 
-# Fails if the list has an entry without a file, which would exempt the next file of that name.
-check_exemptions() { # list
-	local file status=0
-	while read -r file; do
-		[ -f "$file" ] || { status=1; echo "$1 lists $file, which does not exist; delete that line"; }
-	done <"$1"
-	return $status
+# Prints the commit of the last release, and fails if the clone lacks it.
+last_release() {
+	local commit
+	commit=$(sed -n 's/^[[:space:]]*LastRelease *= "\(.*\)"/\1/p' e2e/harness/project/project.go)
+	git cat-file -e "$commit" || { echo "$0: this check needs the release $commit; use a Git clone, and run git fetch --unshallow" >&2; return 2; }
+	echo "$commit"
 }
+
+maven_jdk() { ./mvnw --version 2>/dev/null | sed -n 's/.*runtime: //p'; }
 
 # Prints the files that the list does not exempt, including those that Git does not know yet.
 new_files() { # list pathspec...
@@ -25,4 +26,14 @@ install_go_program() { # directory conda-package go-package
 		echo "$0: micromamba could not install $2; compiling it instead" >&2
 	fi
 	GOBIN=$1/bin timeout 900 go install "$3"
+}
+
+# Prints the class path of checks/pom.xml.
+java_tools() {
+	local file=$PWD/checks/target/classpath output
+	if [ ! "$file" -nt checks/pom.xml ]; then
+		output=$(./mvnw -B -q --no-transfer-progress -f "$PWD/checks/pom.xml" dependency:build-classpath "-Dmdep.outputFile=$file.$$" 2>&1) || { echo "$output" >&2; return 1; }
+		mv "$file.$$" "$file"
+	fi
+	cat "$file"
 }

@@ -15,7 +15,6 @@ failed=0
 GOFLAGS="$(go env GOFLAGS) -trimpath -gcflags=all=-dwarf=false"
 export GOFLAGS CGO_ENABLED=0
 
-check_exemptions $older || failed=1
 mapfile -t files < <(new_files $older '*.go')
 tools=$PWD/checks/target/staticcheck-$STATICCHECK
 # Cached findings have absolute paths, so those of another checkout would match no exemption.

@@ -4,30 +4,24 @@
 #   checks/java.sh format     formats them
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
+. checks/common.bash
 older=checks/older-java.txt
-# An entry without a file would exempt the next file of that name.
-stale=$(git ls-files --cached --others --exclude-standard '*.java' | while read -r file; do
-	[ ! -f "$file" ] || echo "${file##*/src/}"
-done | grep -vxFf - "$older" || true)
-[ -z "$stale" ] || { printf '%s lists files that do not exist; delete these lines:\n%s\n' "$older" "$stale" >&2; exit 1; }
 for built in store/server discovery operator; do
 	[ -d $built/target/test-classes ] || { echo "checks/java.sh: $built is not built; run ./mvnw -DskipTests package first" >&2; exit 2; }
 done
-tools=checks/target/classpath
-jdk=$(./mvnw --version 2>/dev/null | sed -n 's/.*runtime: //p')
+jdk=$(maven_jdk)
 
 mapfile -t files < <(git ls-files --cached --others --exclude-standard '*/src/main/java/*.java' '*/src/test/java/*.java' | grep -v '^e2e/' |
 	awk 'NR == FNR { older[$0]; next } { entry = $0; sub(/.*\/src\//, "", entry) } !(entry in older)' "$older" - |
 	while read -r file; do [ ! -f "$file" ] || echo "$file"; done)
 [ ${#files[@]} -gt 0 ] || exit 0
-[ "$tools" -nt checks/pom.xml ] ||
-	said=$(./mvnw -B -q --no-transfer-progress -f "$PWD/checks/pom.xml" dependency:build-classpath "-Dmdep.outputFile=$PWD/$tools" 2>&1) || { echo "$said" >&2; exit 1; }
+tools=$(java_tools)
 
 inside=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms768m) # both tools work in the compiler's own packages
 for package in api code comp file main model parser processing tree util; do
 	inside+=("--add-exports=jdk.compiler/com.sun.tools.javac.$package=ALL-UNNAMED" "--add-opens=jdk.compiler/com.sun.tools.javac.$package=ALL-UNNAMED")
 done
-format() { "$jdk/bin/java" "${inside[@]}" -cp "$(<"$tools")" com.google.googlejavaformat.java.Main "$@" "${files[@]}"; }
+format() { "$jdk/bin/java" "${inside[@]}" -cp "$tools" com.google.googlejavaformat.java.Main "$@" "${files[@]}"; }
 
 if [ "${1:-}" = format ]; then
 	format --replace
@@ -53,8 +47,8 @@ trap 'rm -rf "$out"' EXIT
 classes=$(find . -path ./e2e -prune -o \( -path '*/target/classes' -o -path '*/target/test-classes' \) -prune -printf '%p:')
 libraries=$(find store/server/target/quarkus-app/lib operator/target/quarkus-app/lib discovery/target/lib -name '*.jar' ! -name 'kvorum-*' -printf '%p:')
 "$jdk/bin/javac" "${inside[@]/#/-J}" -d "$out" -proc:none -implicit:none --release 25 -XDcompilePolicy=simple --should-stop=ifError=FLOW \
-	-processorpath "$(<"$tools")" "-Xplugin:ErrorProne$off" -Werror -Xmaxwarns 1000 \
+	-processorpath "$tools" "-Xplugin:ErrorProne$off" -Werror -Xmaxwarns 1000 \
 	-Xlint:all,-processing,-serial,-classfile,-this-escape,-requires-automatic,-options,-path,-try \
-	-cp "$classes$libraries$(<"$tools")" "${compiled[@]}" || failed=1
+	-cp "$classes$libraries$tools" "${compiled[@]}" || failed=1
 [ $failed = 1 ] || echo "${#files[@]} new Java files: formatted, no warnings"
 exit $failed

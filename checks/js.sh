@@ -37,7 +37,6 @@ copy_console() { # directory
 	install -D "$tools/node_modules/uplot/dist/uPlot.d.ts" "$1/$CONSOLE/uplot/uPlot.esm.d.ts"
 }
 
-check_exemptions $older || failed=1
 mapfile -t files < <(new_files $older '*.js' '*.mjs' '*.cjs')
 mapfile -t typed < <(printf '%s\n' "${files[@]}" | grep "^$CONSOLE/")
 if [ ${#files[@]} -gt 0 ]; then

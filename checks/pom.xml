@@ -21,6 +21,12 @@
       <version>1.37.0</version>
     </dependency>
     <dependency>
+      <!-- For api.sh. -->
+      <groupId>com.github.siom79.japicmp</groupId>
+      <artifactId>japicmp</artifactId>
+      <version>0.27.0</version>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
     </dependency>

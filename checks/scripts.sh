@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks the shell and Python scripts that are not in older-scripts.txt (shellcheck, ruff, mypy), all Go files (gofmt), and the workflows (actionlint).
-# It also checks the copies of the version. Any finding fails it.
+# It also checks the copies of the version, and the lists of exempt files. Any finding fails it.
 #   checks/scripts.sh       needs Go, shellcheck, and Python 3 with venv; installs ruff, mypy and actionlint into checks/target
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -11,8 +11,8 @@ SHELL_SCRIPT='^(#!.*[/ ](a|ba|da|k)?sh([[:space:]]|$)|# shellcheck shell=)'
 failed=0
 
 release/version --check || failed=1
+checks/exemptions.sh || failed=1
 
-check_exemptions checks/older-scripts.txt || failed=1
 mapfile -t files < <(new_files checks/older-scripts.txt)
 shells=() pythons=()
 for file in "${files[@]}"; do

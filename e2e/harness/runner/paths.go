@@ -30,6 +30,7 @@ func requiredRows() []row {
 		{"*.go checks/", "lint-go"},
 		{"*.*js operator/console/pom.xml checks/", "lint-js"},
 		{javaBuild + "kvorum .ci/ .github/ e2e/ci e2e/*.go e2e/go. e2e/bench/ e2e/harness/ e2e/tools/docs/", "harness"},
+		{javaBuild + "store/protocol/ store/client/ checks/api.sh", "api-of-client"},
 		{"charts/ crds/", "chart"},
 		{"*.md docs/ dev LICENSE NOTICE .editorconfig .gitignore", everyChange},
 	}
@@ -77,6 +78,7 @@ func furtherRows() []row {
 		{"e2e/tools/monitoring/", "dashboard"},
 
 		// The parts of the product.
+		{"discovery/ integrations/ operator/api/ crds/ release/maven.sh checks/api.sh", "api-of-libraries"},
 		{"operator/console/", "console"},
 		{"docs/ kvorum", "manual"},
 		{"store/tools/src/main/", "commands manual"},
