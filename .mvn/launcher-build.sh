@@ -46,7 +46,7 @@ show_progress() {
 		awk -v seconds=$seconds '
 			/Downloaded from/ { files++ }
 			/^\[INFO\] Building .*\[[0-9]+\/[0-9]+\]$/ { step = $NF; gsub(/\[|\]/, "", step); sub(/\//, " of ", step) }
-			END { print "kvorum: " seconds " s: " (step ? "module " step : "starting Maven") (files ? ", " files " files downloaded" : "") }' "$log" >&2
+			END { print "kvorum: " seconds " s: " (step ? "module " step : NR ? "starting Maven" : "getting a JDK") (files ? ", " files " files downloaded" : "") }' "$log" >&2
 	done
 }
 
@@ -70,9 +70,9 @@ interrupt() { # signal
 run_maven() { # sets status
 	: >"$log"
 	# The two JVM options avoid full collections. With the collector "bf", Maven 3.9 downloads POMs in parallel.
-	MAVEN_OPTS="-XX:InitialRAMPercentage=6 -XX:MetaspaceSize=256m ${MAVEN_OPTS:-}" "$here/mvnw" -B -T1C \
+	MVNW_NOTICE_FD=8 MAVEN_OPTS="-XX:InitialRAMPercentage=6 -XX:MetaspaceSize=256m ${MAVEN_OPTS:-}" "$here/mvnw" -B -T1C \
 		-Plauncher -pl store/server,operator/local -am -Dmaven.test.skip -Dkvorum.aot.skip \
-		-Daether.dependencyCollector.impl=bf "-Dkvorum.dist=$output/store" "-Dkvorum.operator.dist=$output/operator" package </dev/null >>"$log" 2>&1 &
+		-Daether.dependencyCollector.impl=bf "-Dkvorum.dist=$output/store" "-Dkvorum.operator.dist=$output/operator" package </dev/null 8>&2 >>"$log" 2>&1 &
 	maven=$!
 	show_progress </dev/null >/dev/null 9>&- &
 	progress=$!
@@ -105,7 +105,7 @@ build_locked() {
 	sources=$("$here/.mvn/sources" list all)
 	[ -n "${KVORUM_REBUILD:-}" ] || ! is_built_from "$(own_build)/operator" "$sources" || return 0
 
-	if [ -f "$state/current" ] && [ -z "${KVORUM_REBUILD:-}" ]; then
+	if [ -f "$state/current" ] && [ -z "${KVORUM_REBUILD:-}" ] && [ "$sources" != "$(cat "$(own_build)/operator.sources" 2>/dev/null)" ]; then
 		echo "kvorum: building again, because the sources have changed; the log is $log" >&2
 	else
 		echo "kvorum: building, which takes a minute or two; the log is $log" >&2

@@ -125,7 +125,7 @@ func newMachine(t *testing.T) *machine {
 	m.write(m.project+"/mvnw", string(script))
 	must(t, os.CopyFS(m.project+"/.mvn/wrapper", os.DirFS("../../../.mvn/wrapper")))
 	m.pin(archive)
-	m.env = []string{"PATH=" + m.bin, "HOME=" + m.home, "JAVA_HOME=" + quickJDK, "MAVEN_OPTS=-Duser.home=" + m.home}
+	m.env = []string{"PATH=" + m.bin, "HOME=" + m.home, "JAVA_HOME=" + quickJDK, "KVORUM_JDK_DOWNLOAD=false", "MAVEN_OPTS=-Duser.home=" + m.home}
 	return m
 }
 

@@ -176,7 +176,7 @@ func newPlan(s settings) plan {
 			{name: "harness", run: goTest + "./harness/runner ./kubernetes/operator/... ./reliability/histories/... ./reliability/disasters/ledger ./bench/... ./harness/local ./harness/mvnw\n" +
 				goTest + `./harness/local/command -server "$PEERS_BIN/etcd"` + "\n" +
 				"python3 -B -m unittest discover -s tools/docs -p '*_test.py'",
-				needs: []string{"go-programs", "etcd"}, requires: []requirement{python, ip}, cores: 0.4, skips: skipsWithoutRoot()},
+				needs: []string{"go-programs", "etcd"}, requires: []requirement{python, ip, curl, program("wget", "wget")}, cores: 0.4, skips: skipsWithoutRoot()},
 		}},
 		{"apps", extended, "Patroni, CoreDNS and the npm client work unmodified; the long version adds the Rust client", onlyLong(s, []step{
 			application("patroni"), application("coredns"), application("node"),
