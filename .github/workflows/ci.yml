@@ -43,6 +43,49 @@ jobs:
           path: ${{ runner.temp }}/logs
           retention-days: 14
 
+  # arm64 reorders memory accesses that amd64 keeps in order, which no emulator on amd64 shows.
+  arm64:
+    name: unit tests and histories on arm64
+    runs-on: ubuntu-24.04-arm
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: ./.github/actions/setup
+        with:
+          cache: arm64
+      - run: .github/run-as-root .ci/run --logs "$RUNNER_TEMP/logs" test histories
+      - if: failure() || cancelled()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs-arm64-${{ github.run_attempt }}
+          path: ${{ runner.temp }}/logs
+          retention-days: 14
+
+  # The image has no Java, curl, wget or CAs. Only this job downloads the pinned JDK itself.
+  no-jdk:
+    name: the README's first commands without Java
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 20
+    container:
+      image: debian:12-slim
+      options: --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: useradd --create-home contributor && chown -R contributor .
+      - run: |
+          runuser --user contributor -- ./kvorum up >up.log &
+          until grep -s 'put hello' up.log; do kill -0 $!; sleep 1; done
+          runuser --user contributor -- ./kvorum put hello world
+
   # The image has no Maven and the job no cache, so mvnw has to download everything, as on a contributor's first day.
   only-a-jdk:
     name: the README's test command with only JDK ${{ matrix.jdk }}

@@ -4,6 +4,8 @@ name: Release
 on:
   push:
     tags: ["[0-9]+.[0-9]+.[0-9]+", "[0-9]+.[0-9]+.[0-9]+-*"]
+  release:
+    types: [published]
 
 permissions:
   contents: read
@@ -17,6 +19,7 @@ env:
 jobs:
   # This tests the commit, and builds and checks the release as it does for every pull request.
   test:
+    if: github.event_name == 'push'
     uses: ./.github/workflows/ci.yml
     with:
       version: ${{ github.ref_name }}
@@ -42,21 +45,24 @@ jobs:
           PRERELEASE: ${{ contains(github.ref_name, '-') }}
 
   # Only this job may write to the registry, and it runs none of the project's code either. It signs with the workflow's identity, so there is no key.
+  # It runs when a maintainer publishes the draft, and pushes the files of that release.
   publish:
-    needs: draft
+    if: github.event_name == 'release'
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:
+      contents: read
       id-token: write
       packages: write
     defaults:
       run:
         shell: bash
     steps:
-      - uses: actions/download-artifact@v4
-        with:
-          name: release
-      - run: sha256sum --check --quiet --strict SHA256SUMS
+      - run: gh release download "$VERSION" --pattern SHA256SUMS --pattern '*.oci.tar' --pattern '*-chart-*.tgz'
+        env:
+          GH_REPO: ${{ github.repository }}
+          GH_TOKEN: ${{ github.token }}
+      - run: grep -E '(\.oci\.tar|-chart-.*\.tgz)$' SHA256SUMS | sha256sum --check --strict
       - uses: azure/setup-helm@v4
       - uses: sigstore/cosign-installer@v4.1.2 # This action has no tag v4.
       - name: Log in

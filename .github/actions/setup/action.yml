@@ -31,5 +31,5 @@ runs:
           ~/.m2/repository
           ~/go/pkg/mod
           ~/.cache/go-build
-        key: ${{ inputs.cache }}-${{ runner.os }}-${{ hashFiles('**/pom.xml', 'e2e/**/go.sum') }}
-        restore-keys: ${{ inputs.cache }}-${{ runner.os }}-
+        key: ${{ inputs.cache }}-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('**/pom.xml', 'e2e/**/go.sum') }}
+        restore-keys: ${{ inputs.cache }}-${{ runner.os }}-${{ runner.arch }}-

@@ -108,7 +108,7 @@ func TestTheWorkflowRunsEveryLaneWithinItsTimeout(t *testing.T) {
 	if matrix := "lane: [" + strings.Join(fullLanes, ", ") + "]"; !strings.Contains(string(workflow), matrix) {
 		t.Errorf("the workflow has no %q", matrix)
 	}
-	for job, lanes := range map[string][]string{"lane": fullLanes, "native": {""}} {
+	for job, lanes := range map[string][]string{"lane": fullLanes, "arm64": {""}, "native": {""}} {
 		found := regexp.MustCompile(`(?s)\n  ` + job + `:.*?timeout-minutes: (\d+).*?\.ci/run --logs \S+ ([^\n]+)`).FindStringSubmatch(string(workflow))
 		if found == nil {
 			t.Fatalf("the job %s has no timeout, or does not call .ci/run", job)
