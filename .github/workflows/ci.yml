@@ -119,7 +119,7 @@ jobs:
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 30
+    timeout-minutes: 60 # It includes a native build.
     steps:
       - uses: actions/checkout@v5
         with:
@@ -133,6 +133,10 @@ jobs:
           cluster_name: kind
       - run: bash -ex <(grep -E '^(docker build|kind load|helm install) ' README.md)
       - run: kubectl apply -f charts/examples/laptop.yaml && kubectl wait kvc --all --for=condition=Ready --timeout=5m
+      - name: Run a cluster on the native image
+        run: |
+          sed -e 's/name: demo/name: native/' -e 's|^spec:|&\n  image: {repository: kvorum/kvorum-native}|' charts/examples/laptop.yaml | kubectl apply -f -
+          kubectl wait kvc/native --for=condition=Ready --timeout=5m
       - if: failure()
         run: docker compose logs
 

@@ -42,6 +42,13 @@ func TestKvorumUsesTheJVMBuildWhenTheNativeExecutableCannotRun(t *testing.T) {
 	}
 }
 
+func TestDockerAndMavenUseTheSameNativeBuilder(t *testing.T) {
+	sources := tree{t: t, root: "../../.."}
+	_, builder, _ := strings.Cut(sources.read("Dockerfile"), "ARG NATIVE_BUILD_IMAGE=")
+	builder, _, _ = strings.Cut(builder, "\n")
+	requireText(t, sources.read("store/native/src/main/resources/application.properties"), "builder-image="+builder+"\n")
+}
+
 func TestAnOutdatedNativeExecutableIsNotRun(t *testing.T) {
 	tree := newTree(t)
 	tree.packaged("store/server/target/kvorum-native", "store", "kvorum", "#!/bin/sh\necho native\n")

@@ -142,7 +142,8 @@ class Suite:
 
     def build_the_image(self, section: str) -> None:
         """The commands get the base images in the way that the section describes."""
-        in_readme = re.findall(r"^docker build .*", (self.clone / "README.md").read_text(), re.MULTILINE)
+        # The target native needs Mandrel from a registry, so the workflow ci.yml builds it.
+        in_readme = re.findall(r"^docker build (?!.*--target native).*", (self.clone / "README.md").read_text(), re.MULTILINE)
         expect(in_readme, commands(section), "the README's list of builds")
         for command in commands(section):
             self.engine.run(command + "".join(f" --build-arg {name}" for name in inputs.BASES), self.clone)
