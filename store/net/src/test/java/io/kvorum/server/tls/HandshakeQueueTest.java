@@ -113,6 +113,7 @@ class HandshakeQueueTest {
             Connection connection = new Connection();
             SSLEngine engine = tls.createSSLEngine();
             engine.setUseClientMode(false);
+            engine.setNeedClientAuth(true);
             engine.setHandshakeApplicationProtocolSelector(
                 (_, offered) -> {
                   connection.begun.complete(null);
@@ -169,16 +170,23 @@ class HandshakeQueueTest {
 
     permits.release();
     client.get();
-    // After two round trips, the event loop has also read the first client's last message.
+    awaitEventLoop(established);
+    permits.release();
+    third.begun.get();
+    assertThat(fourth.begun).isNotDone();
+    // The client's certificate and its signature may be separate steps.
+    awaitEventLoop(established);
+    permits.release();
+
+    assertThat(first.result).succeedsWithin(Duration.ofSeconds(15)).isEqualTo("ok");
+  }
+
+  /** After two round trips, the event loop has handled all that was ready before. */
+  private static void awaitEventLoop(Socket established) throws IOException {
     for (int i = 0; i < 2; i++) {
       established.getOutputStream().write(i);
       assertThat(established.getInputStream().read()).isEqualTo(i);
     }
-    permits.release();
-
-    assertThat(first.result.get()).isEqualTo("ok");
-    third.begun.get();
-    assertThat(fourth.begun).isNotDone();
   }
 
   @Test
