@@ -22,7 +22,7 @@ type comparison struct {
 }
 
 var parts = map[string]func(comparison){
-	"speed": speed, "production": production, "setups": setups, "nodes": nodes, "api": api,
+	"speed": speed, "production": production, "setups": setups, "nodes": nodes, "api": api, "steady": steady,
 	"cold": cold, "warm-up": warmUp, "warm": warm, "memory": memory, "restart": restart, "growth": growth,
 }
 

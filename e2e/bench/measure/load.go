@@ -41,7 +41,8 @@ type Result struct {
 	Ops, Failed int
 	Took        time.Duration
 	// Millis has the percentiles 50, 90, 99, 99.9 and 100 of the latency.
-	Millis map[float64]float64
+	Millis     map[float64]float64
+	MeanMillis float64
 	// LongestGap is the longest time between two operations that succeeded.
 	LongestGap time.Duration
 }
@@ -77,6 +78,9 @@ func (l *Latencies) Result(took time.Duration) Result {
 	defer l.mutex.Unlock()
 	slices.Sort(l.millis)
 	result := Result{Ops: len(l.millis), Took: took, Millis: map[float64]float64{}, LongestGap: l.longestGap}
+	for _, millis := range l.millis {
+		result.MeanMillis += millis / float64(len(l.millis))
+	}
 	for _, percent := range []float64{50, 90, 99, 99.9, 100} {
 		result.Millis[percent] = report.Percentile(l.millis, percent)
 	}
