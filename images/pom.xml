@@ -40,6 +40,8 @@
     <operator>${project.build.directory}/operator/opt/kvorum</operator>
     <!-- NeverActAsServerClassMachine selects the serial collector unless the user chooses another, which UseSerialGC would forbid; TieredCompilation keeps the optimizing compiler. -->
     <jdk.options>-XX:+NeverActAsServerClassMachine -XX:+TieredCompilation</jdk.options>
+    <!-- Only Linux has this option, so it is not in jvm.options. -->
+    <store.options>${jdk.options} -XX:+UseTransparentHugePages</store.options>
     <!-- The operator needs about 200 MiB beside its heap, and would need more with the optimizing compiler. Its caches live long.
          Without NewSize, the young generation keeps about 4 MiB until a full collection, and garbage fills the old one. -->
     <operator.options>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED ${jdk.options} -XX:+UseCompressedOops -XX:MaxRAMPercentage=55 -XX:NewRatio=6 -XX:NewSize=32m -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseCompactObjectHeaders -XX:TrimNativeHeapInterval=5000 -XX:-UsePerfData -XX:+ExitOnOutOfMemoryError -Djava.util.logging.manager=org.jboss.logmanager.LogManager</operator.options>
@@ -242,11 +244,11 @@
                   <patternset includes="META-INF/native/*.so"/>
                   <mapper type="flatten"/>
                 </unzip>
-                <echo file="${commands}/opt/kvorum/lib/jdk.options" message="${jdk.options}&#10;"/>
+                <echo file="${commands}/opt/kvorum/lib/jdk.options" message="${store.options}&#10;"/>
                 <!-- The image has no shell. The kernel runs such a file as "java @OPTIONS FILE ARGUMENTS", and the program takes FILE for its name. -->
                 <concat destfile="${commands}/opt/kvorum/lib/command.options" fixlastline="true">
                   <path location="${store}/lib/jvm.options"/>
-                  <footer filtering="false">${jdk.options} -Djava.library.path=/opt/kvorum/lib/native -XX:AOTCache=/opt/kvorum/lib/kvorum.aot -jar /opt/kvorum/lib/kvorum.jar&#10;</footer>
+                  <footer filtering="false">${store.options} -Djava.library.path=/opt/kvorum/lib/native -XX:AOTCache=/opt/kvorum/lib/kvorum.aot -jar /opt/kvorum/lib/kvorum.jar&#10;</footer>
                 </concat>
                 <echo file="${commands}/usr/local/bin/kvorum" message="#!/opt/java/bin/java @/opt/kvorum/lib/command.options&#10;"/>
                 <copy file="${commands}/usr/local/bin/kvorum" tofile="${commands}/usr/local/bin/etcd" overwrite="true"/>

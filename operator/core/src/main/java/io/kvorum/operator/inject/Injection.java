@@ -57,7 +57,7 @@ public final class Injection {
 
   /** An injected agent is OOMKilled at its start with 96Mi. */
   private static final Quantity MIN_JVM_MEMORY = new Quantity("100Mi");
-  private static final Quantity SAFE_JVM_MEMORY = new Quantity("192Mi");
+  static final Quantity SAFE_JVM_MEMORY = new Quantity("192Mi");
 
   private final Pod pod;
   private final String namespace;

@@ -204,6 +204,10 @@ record Sidecar(
       environment.add(variable("KVORUM_AGENT_POD_LABEL", LABEL_MOUNT + "/inject=" + cluster.getMetadata().getName()));
       environment.add(variable("KVORUM_AGENT_POD_HOOK_PASSWORD", hookPassword));
     }
+    if (wish.resources().getLimits().getOrDefault("memory", Injection.SAFE_JVM_MEMORY).compareTo(Injection.SAFE_JVM_MEMORY) < 0) {
+      // The image's huge pages take a few MiB more, which so small a container cannot spare. The native executable ignores this.
+      environment.add(variable("_JAVA_OPTIONS", "-XX:-UseTransparentHugePages"));
+    }
     return environment;
   }
 

@@ -301,4 +301,12 @@ class InjectionTest {
     assertThat(pod.getSpec().getInitContainers().getFirst().getName()).isEqualTo(Injection.CONTAINER);
     return pod.getSpec().getInitContainers().getFirst();
   }
+
+  @ParameterizedTest
+  @CsvSource({"191Mi, 1", "192Mi, 0"})
+  void onlyASmallAgentGoesWithoutHugePages(String memory, int options) {
+    Pod pod = patched(Pods.web("    kvorum.io/agent-resources: memory=" + memory + "\n", Pods.PLAIN));
+
+    assertThat(agent(pod).getEnv()).filteredOn("value", "-XX:-UseTransparentHugePages").hasSize(options);
+  }
 }
