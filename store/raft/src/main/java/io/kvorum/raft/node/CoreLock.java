@@ -4,8 +4,8 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * Guards the Raft core and its input queues. The Raft thread holds the lock except while it waits
- * or is in the state machine. The network thread never waits for the lock: if it finds it taken, it
- * is told to try again after the next release.
+ * or is in the state machine. The network thread and the log thread never wait for the lock: if one
+ * finds it taken, the network thread is told to try again after the next release.
  */
 final class CoreLock {
   private final ReentrantLock lock = new ReentrantLock();
@@ -21,7 +21,7 @@ final class CoreLock {
     lock.lock();
   }
 
-  /** Network thread only. Returns whether it has the lock now. */
+  /** Returns whether the caller has the lock now. If so, it must take in all queued input. */
   boolean tryAcquire() {
     missed = true;
     if (!lock.tryLock()) {

@@ -94,7 +94,7 @@ public final class RaftDriver implements RaftNode {
     core.guardProposals(machine.proposalGuard());
     core.compareWithLeaders();
     OperationTracker activity = new OperationTracker();
-    LogStage stage = new LogStage(log, transport, this::wake, activity, this::fail);
+    LogStage stage = new LogStage(log, transport, this::synced, activity, this::fail);
     Applier applier = new Applier(config.id(), core, log, machine, time, failPoint, start, snapshots, lock, activity);
     Inbox inbox = new Inbox(bell, rounds, messages, messageBytes, controls, machineTasks, proposals, reads, view);
     long tickNanos = options.tickMillis() * 1_000_000L;
@@ -211,6 +211,15 @@ public final class RaftDriver implements RaftNode {
       bell.ring();
     } else {
       rounds.soon();
+    }
+  }
+
+  /** A leader's fsync mostly ends before a follower's acknowledgement arrives. Its round then has nothing to send, so the log thread runs it. */
+  private void synced() {
+    if (status.isLeader() && !loop.prefersRaftThread()) {
+      loop.roundWithoutApply();
+    } else {
+      wake();
     }
   }
 

@@ -174,7 +174,7 @@ final class RaftLoop {
     return !ticking || (soleVoter && !tickedElsewhere && !missedTick());
   }
 
-  /** One round on the network thread. Committed entries are only queued, for the raft thread. */
+  /** One round on the network thread or a leader's log thread. Committed entries are only queued, for the raft thread. */
   void roundWithoutApply() {
     if (!ticking || !lock.tryAcquire()) {
       return;
