@@ -5,7 +5,6 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.kvorum.protocol.internal.RaftMessage;
 import io.kvorum.protocol.internal.RaftMessages;
 import io.kvorum.protocol.internal.StreamEnd;
 import io.kvorum.raft.Message;
@@ -83,10 +82,10 @@ final class InboundStreams implements Members.Listener {
     if (batch.getMessagesCount() == 0 || !transport.guard().admits(from, batch)) {
       return;
     }
-    for (RaftMessage encoded : batch.getMessagesList()) {
+    for (int i = 0; i < batch.getMessagesCount(); i++) {
       Message message;
       try {
-        message = MessageCodec.decode(encoded);
+        message = MessageCodec.decode(batch.getMessages(i));
       } catch (IllegalArgumentException e) {
         counts.receivedFailures.increment();
         LOG.warn("dropped a message from remote peer", "remote-peer-id", MemberIds.hex(from), "error", e.getMessage());

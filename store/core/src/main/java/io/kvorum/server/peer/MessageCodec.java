@@ -14,7 +14,6 @@ import io.kvorum.raft.SnapshotMeta;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 
@@ -83,13 +82,13 @@ final class MessageCodec {
     if (in.getType() < 0 || in.getType() >= TYPES.length) {
       throw new IllegalArgumentException("unknown message type " + in.getType());
     }
-    List<Entry> entries = new ArrayList<>(in.getEntriesCount());
-    for (LogEntry entry : in.getEntriesList()) {
+    Entry[] entries = new Entry[in.getEntriesCount()];
+    for (int i = 0; i < entries.length; i++) {
+      LogEntry entry = in.getEntries(i);
       if (entry.getType() < 0 || entry.getType() >= ENTRY_TYPES.length) {
         throw new IllegalArgumentException("unknown entry type " + entry.getType());
       }
-      entries.add(
-          new Entry(entry.getTerm(), entry.getIndex(), ENTRY_TYPES[entry.getType()], entry.getTimeMillis(), bytes(entry.getData())));
+      entries[i] = new Entry(entry.getTerm(), entry.getIndex(), ENTRY_TYPES[entry.getType()], entry.getTimeMillis(), bytes(entry.getData()));
     }
     return new Message(
         TYPES[in.getType()],
@@ -102,7 +101,7 @@ final class MessageCodec {
         in.getReject(),
         in.getRejectHint(),
         in.getContext(),
-        entries,
+        List.of(entries),
         in.hasSnapshot() ? decode(in.getSnapshot()) : null);
   }
 

@@ -335,7 +335,7 @@ final class PeerLink implements PeerConnection.Listener {
   }
 
   private void drain(Predicate<Message> wanted, BooleanSupplier ready, Consumer<RaftMessages> send) {
-    while (ready.getAsBoolean()) {
+    while (outbox.size() > 0 && ready.getAsBoolean()) {
       List<Message> batch = outbox.take(BATCH_MESSAGES, BATCH_BYTES, wanted);
       if (batch.isEmpty()) {
         return;

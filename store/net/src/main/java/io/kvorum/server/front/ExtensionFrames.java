@@ -105,6 +105,10 @@ public final class ExtensionFrames {
     if (receiver == null) {
       Assembler assembler = new Assembler(messageBytesMax);
       grpc.decoder().frameListener(assembler);
+      SslHandler tls = channel.pipeline().get(SslHandler.class);
+      if (tls != null) {
+        tls.setCumulator(new HeapCumulator());
+      }
       var _ = channel.closeFuture().addListener(_ -> assembler.release());
     }
     receiver = newReceiver;
@@ -185,6 +189,7 @@ public final class ExtensionFrames {
   private final class Assembler extends Http2FrameListenerDecorator {
     private final int messageBytesMax;
     private final List<ByteBuf> parts = new ArrayList<>();
+    private final ByteBuf single = Unpooled.buffer();
     private int size;
 
     Assembler(int messageBytesMax) {
@@ -210,12 +215,14 @@ public final class ExtensionFrames {
       parts.add(payload.retain());
       size += payload.readableBytes();
       if (last) {
-        deliver(parts.size() == 1 ? payload.retain() : joined());
+        deliver(joined());
       }
     }
 
+    /** Protobuf would copy a direct buffer into a new array. */
     private ByteBuf joined() {
-      ByteBuf whole = channel.alloc().heapBuffer(size);
+      ByteBuf whole =
+          parts.size() == 1 ? single.clear().retain() : channel.alloc().heapBuffer(size);
       parts.forEach(whole::writeBytes);
       return whole;
     }

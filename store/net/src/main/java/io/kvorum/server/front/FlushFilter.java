@@ -24,7 +24,7 @@ import java.util.function.LongSupplier;
  * a frame, and another frame can be added before a flush.
  */
 public final class FlushFilter extends ChannelOutboundHandlerAdapter {
-  static final long ACK_DELAY_MILLIS = 20;
+  static final long ACK_DELAY_MILLIS = 100;
 
   private static final long ACK_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(ACK_DELAY_MILLIS);
   private static final int PING_BYTES = 17;
