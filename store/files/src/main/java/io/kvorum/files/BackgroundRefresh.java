@@ -21,7 +21,7 @@ public final class BackgroundRefresh {
 
   private final Executor thread;
   private final Runnable task;
-  private final long ageNanosMax;
+  private final LongSupplier ageNanosMax;
   private final long timeoutNanos;
   private final LongSupplier nanoTime;
   private volatile long refreshedNanos;
@@ -31,13 +31,17 @@ public final class BackgroundRefresh {
 
   /** The caller has just determined the fact itself. */
   public BackgroundRefresh(
-      String name, Runnable task, Duration ageMax, Duration timeout, LongSupplier nanoTime) {
+      String name,
+      Runnable task,
+      LongSupplier ageNanosMax,
+      Duration timeout,
+      LongSupplier nanoTime) {
     var factory = Thread.ofPlatform().daemon().name(name).factory();
     this.thread =
         new ThreadPoolExecutor(
             0, 1, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), factory);
     this.task = task;
-    this.ageNanosMax = ageMax.toNanos();
+    this.ageNanosMax = ageNanosMax;
     this.timeoutNanos = timeout.toNanos();
     this.nanoTime = nanoTime;
     this.refreshedNanos = nanoTime.getAsLong();
@@ -47,12 +51,13 @@ public final class BackgroundRefresh {
   public void request() {
     long now = nanoTime.getAsLong();
     long ageNanos = now - refreshedNanos;
-    if (ageNanos < ageNanosMax / 2) {
+    long limitNanos = ageNanosMax.getAsLong();
+    if (ageNanos < limitNanos / 2) {
       return;
     }
     Run run = beginUnlessRunning(now);
     try {
-      long waitNanos = ageNanos < ageNanosMax ? 0 : run.beganNanos + timeoutNanos - now;
+      long waitNanos = ageNanos < limitNanos ? 0 : run.beganNanos + timeoutNanos - now;
       var _ = run.done.await(waitNanos, TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

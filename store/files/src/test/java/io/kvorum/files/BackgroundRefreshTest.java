@@ -18,7 +18,7 @@ class BackgroundRefreshTest {
   private final Semaphore volume = new Semaphore(0);
   private final List<String> threads = new CopyOnWriteArrayList<>();
   private final BackgroundRefresh refresh =
-      new BackgroundRefresh("measure", this::measure, Duration.ofNanos(100), TIMEOUT, nanos::get);
+      new BackgroundRefresh("measure", this::measure, () -> 100, TIMEOUT, nanos::get);
 
   private void measure() {
     volume.acquireUninterruptibly();

@@ -17,6 +17,8 @@ public record VolumeBudget(long totalBytes) {
   private static final int FILES_PER_VOLUME = 64;
   private static final int RESERVED_FILES = 4;
   private static final int AMPLE_RESERVES = 4;
+  private static final int BYTES_PER_NANO_MAX = 4;
+  private static final long MEASUREMENT_NANOS_MAX = 2_000_000_000;
   private static final long RESERVED_REQUEST_BYTES = 8L << 20;
 
   /** Returns the budget of the volume that holds an existing directory. */
@@ -43,5 +45,14 @@ public record VolumeBudget(long totalBytes) {
    */
   public long ampleBytes() {
     return AMPLE_RESERVES * reserveBytes();
+  }
+
+  /**
+   * Returns how long a measurement of the free space may be used: for at least the given time, and
+   * for up to two seconds while writes of 4 GB a second would leave ample space.
+   */
+  public static long measurementNanos(long freeBytes, long nanosMin) {
+    long ampleNanos = (freeBytes - LARGE.ampleBytes()) / BYTES_PER_NANO_MAX;
+    return Math.clamp(ampleNanos, nanosMin, MEASUREMENT_NANOS_MAX);
   }
 }

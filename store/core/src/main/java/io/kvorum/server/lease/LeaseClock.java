@@ -11,6 +11,8 @@ final class LeaseClock {
   /** A longer gap between two ticks is a pause, and counts only this much. */
   static final long GAP_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
 
+  static final long TICK_MILLIS = 200;
+
   private record Tick(long realNanos, long leaseNanos, long gapNanosMax) {
     long leaseNanosAt(long real) {
       return leaseNanos + Math.min(real - realNanos, gapNanosMax);
@@ -26,7 +28,7 @@ final class LeaseClock {
     this.last = new Tick(nanoClock.getAsLong(), 0, Long.MAX_VALUE);
   }
 
-  /** Records that the process is running. One thread calls this several times per maximum gap. */
+  /** Records that the process is running. One thread calls this every {@link #TICK_MILLIS}. */
   void tick() {
     long real = realNanos();
     last = new Tick(real, last.leaseNanosAt(real), GAP_NANOS_MAX);

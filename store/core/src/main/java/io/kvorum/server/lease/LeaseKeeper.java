@@ -108,7 +108,7 @@ public final class LeaseKeeper implements MetricSource, AutoCloseable {
 
   /** Begins the periodic checks. */
   public void start(Duties duties) {
-    duties.every("lease-clock", POLL_MILLIS, lessor.clock()::tick);
+    duties.every("lease-clock", LeaseClock.TICK_MILLIS, lessor.clock()::tick);
     duties.repeat("lease-expiry", thread, POLL_MILLIS, POLL_MILLIS, this::pollIfLeader);
   }
 

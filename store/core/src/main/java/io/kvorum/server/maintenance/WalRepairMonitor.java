@@ -18,7 +18,7 @@ import java.util.function.Supplier;
  * that scrubbing averages at most 64 KiB a second.
  */
 public final class WalRepairMonitor {
-  private static final long CHECK_MILLIS = 250;
+  private static final long CHECK_MILLIS = 200;
   private static final long LIST_MILLIS = 2_000;
   private static final long STEP_BYTES = 1 << 20;
   private static final long STEP_PAUSE_MILLIS = 125;
@@ -26,7 +26,7 @@ public final class WalRepairMonitor {
   private static final long AVERAGE_BYTES_PER_MILLI = 64;
 
   /** A repair that has not advanced for this many checks counts as waiting. */
-  private static final int WAITING_CHECKS = 8;
+  private static final int WAITING_CHECKS = 10;
 
   private final SegmentedLog log;
   private final LogScrubber scrubber;

@@ -52,6 +52,8 @@ public final class RecentLatency {
   }
 
   private long[] sorted(int from, int count) {
-    return Arrays.stream(newestFirst, from, from + count).sorted().toArray();
+    long[] part = Arrays.copyOfRange(newestFirst, from, from + count);
+    Arrays.sort(part);
+    return part;
   }
 }

@@ -21,6 +21,7 @@ import java.util.function.Supplier;
 /** Connects the rules for disk space to a member's store, WAL, peers and watchers. */
 final class MemberSpace {
   private static final long CHECK_MILLIS = 200;
+  private static final long ALLOCATION_MILLIS = 500;
 
   final QuorumSpace quorum;
   final SpaceShortage shortage;
@@ -83,7 +84,7 @@ final class MemberSpace {
 
   void start(Duties duties, ScheduledExecutorService disk) {
     // This makes the store repeat an allocation that has failed.
-    duties.every("space-allocation", disk, 0, CHECK_MILLIS, replica.store()::spaceLow);
+    duties.every("space-allocation", disk, 0, ALLOCATION_MILLIS, replica.store()::spaceLow);
     duties.every("space-shortage", duties.timer(), 0, CHECK_MILLIS, this::check);
   }
 

@@ -24,6 +24,9 @@ public final class Duties implements MetricSource {
   private static final Log LOG = Log.of(Duties.class);
   private static final long LOG_AGAIN_NANOS = TimeUnit.MINUTES.toNanos(10);
 
+  /** Frequent duties run at the multiples of their periods, so that one wakeup serves several. */
+  private static final long ALIGNED_MILLIS_MAX = 1_000;
+
   private final DutyClock clock;
   private final ScheduledExecutorService timer;
   private final Map<String, Duty> byName = new ConcurrentSkipListMap<>();
@@ -57,7 +60,10 @@ public final class Duties implements MetricSource {
     Callable<Long> step =
         () -> {
           task.run();
-          return millis;
+          long nowMillis = Math.floorDiv(clock.nanoTime(), 1_000_000);
+          return millis > ALIGNED_MILLIS_MAX
+              ? millis
+              : millis - Math.floorMod(nowMillis, Math.max(1, millis));
         };
     repeat(name, thread, firstMillis, millis, step);
   }

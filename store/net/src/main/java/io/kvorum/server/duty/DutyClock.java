@@ -1,5 +1,6 @@
 package io.kvorum.server.duty;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.Future;
@@ -16,6 +17,8 @@ public interface DutyClock extends InstantSource {
 
   /** Runs the task on the timer when {@link #nanoTime} has advanced by the delay. */
   default Future<?> schedule(ScheduledExecutorService timer, Runnable task, long delayMillis) {
-    return timer.schedule(task, delayMillis, TimeUnit.MILLISECONDS);
+    // Tasks that are due within the same millisecond share a wakeup at its end.
+    var delay = Duration.ofMillis(delayMillis).plusNanos(Math.floorMod(-nanoTime(), 1_000_000));
+    return timer.schedule(task, TimeUnit.NANOSECONDS.convert(delay), TimeUnit.NANOSECONDS);
   }
 }

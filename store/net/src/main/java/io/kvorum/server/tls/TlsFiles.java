@@ -27,7 +27,7 @@ public final class TlsFiles {
   private final WatchedFile authorities;
   private final WatchedFile revoked;
   private final List<WatchedFile> all = new ArrayList<>();
-  private final BackgroundRefresh refresh = new BackgroundRefresh("tls-files", this::look, Duration.ZERO, TIMEOUT, System::nanoTime);
+  private final BackgroundRefresh refresh = new BackgroundRefresh("tls-files", this::look, () -> 0, TIMEOUT, System::nanoTime);
   private volatile TlsMaterial current;
   private boolean pending;
   private String complaint = "";

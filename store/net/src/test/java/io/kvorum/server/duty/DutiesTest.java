@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.server.metrics.MetricsText;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
@@ -77,5 +79,21 @@ class DutiesTest {
     pass(4);
     assertThat(runs).hasValue(2);
     assertThat(metric("overdue_seconds")).isEmpty();
+  }
+
+  @Test
+  void frequentDutiesThatBeganApartShareTheirWakeups() throws InterruptedException {
+    Set<Long> millis = ConcurrentHashMap.newKeySet();
+    for (int period : new int[] {200, 200, 1_000}) {
+      clock.advance(Duration.ofMillis(30));
+      duties.every(
+          "at " + clock.nanoTime(), period, () -> millis.add(clock.nanoTime() / 1_000_000));
+    }
+    while (clock.nanoTime() < 3_000_000_000L) {
+      clock.advance(Duration.ofMillis(10));
+    }
+    assertThat(millis)
+        .filteredOn(at -> at > 2_000)
+        .containsOnly(2_200L, 2_400L, 2_600L, 2_800L, 3_000L);
   }
 }

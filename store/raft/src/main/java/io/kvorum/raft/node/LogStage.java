@@ -20,6 +20,8 @@ final class LogStage implements AutoCloseable {
   static final int IN_FLIGHT_MAX = 1024;
 
   private static final long REST_NANOS = 100_000_000L;
+  /** After this long without a write, the log thread wakes only this often. */
+  private static final long IDLE_NANOS = 1_000_000_000L;
 
   /** What was appended, its last entry (null when there is none), and what may be said once it is durable. */
   private record Work(List<Message> promises, Durable last) {}
@@ -147,10 +149,13 @@ final class LogStage implements AutoCloseable {
 
   private void run() {
     try {
+      long wrote = System.nanoTime();
       while (!stopping) {
         long began = System.nanoTime();
-        bell.await(REST_NANOS);
-        if (queued.isEmpty() && System.nanoTime() - began >= REST_NANOS) {
+        bell.await(began - wrote < IDLE_NANOS ? REST_NANOS : IDLE_NANOS);
+        if (!queued.isEmpty()) {
+          wrote = System.nanoTime();
+        } else if (System.nanoTime() - began >= REST_NANOS) {
           mark(logActivity);
         }
         work();

@@ -55,7 +55,8 @@ public final class WalBudget {
     AtomicLong free = new AtomicLong(freeBytes(walDir));
     Runnable measure = () -> free.set(freeBytes(walDir));
     // At a gigabyte a second, one file is written in this time.
-    Duration ageMax = Duration.ofNanos(VolumeBudget.of(walDir).fileBytes());
+    long fileNanos = VolumeBudget.of(walDir).fileBytes();
+    LongSupplier ageMax = () -> VolumeBudget.measurementNanos(free.get(), fileNanos);
     var refresh = new BackgroundRefresh("wal-space", measure, ageMax, TIMEOUT, System::nanoTime);
     return () -> {
       refresh.request();

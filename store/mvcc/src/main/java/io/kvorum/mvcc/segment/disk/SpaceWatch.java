@@ -2,12 +2,13 @@ package io.kvorum.mvcc.segment.disk;
 
 import io.kvorum.files.BackgroundRefresh;
 import io.kvorum.files.CheckedFiles;
+import io.kvorum.mvcc.VolumeBudget;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 
-/** Whether the disk has less free space than the reserve. An answer is used for 100 ms, or less with a small reserve. Only {@link #measure} can hang with the volume. Any thread. */
+/** Whether the disk has less free space than the reserve. An answer is used for 100 ms, or less with a small reserve, or longer with ample space. Only {@link #measure} can hang with the volume. Any thread. */
 public final class SpaceWatch {
   private static final long INTERVAL_NANOS_MAX = 100_000_000;
   private static final Duration TIMEOUT = Duration.ofMillis(20);
@@ -29,7 +30,7 @@ public final class SpaceWatch {
     this.reserveBytes = reserveBytes;
     long intervalNanos = reserveBytes == 0 ? INTERVAL_NANOS_MAX : Math.min(INTERVAL_NANOS_MAX, reserveBytes / RESERVED_BYTES_PER_NANO);
     this.usableBytes = ask();
-    this.refresh = new BackgroundRefresh("store-space", this::measure, Duration.ofNanos(intervalNanos), TIMEOUT, nanoTime);
+    this.refresh = new BackgroundRefresh("store-space", this::measure, () -> VolumeBudget.measurementNanos(usableBytes, intervalNanos), TIMEOUT, nanoTime);
   }
 
   public boolean low() {
