@@ -40,7 +40,11 @@ public final class LeaderlessStreams {
    * @param electionMillis the election timeout
    */
   public LeaderlessStreams start(Duties duties, int electionMillis) {
-    duties.every("leaderless-streams", electionMillis, this::look);
+    // The runs are counted, so a whole timeout must lie between them, also after a late one.
+    duties.repeat("leaderless-streams", duties.timer(), electionMillis, electionMillis, () -> {
+      look();
+      return (long) electionMillis;
+    });
     return this;
   }
 

@@ -32,6 +32,9 @@ public final class Duties implements MetricSource {
   private final Map<String, Duty> byName = new ConcurrentSkipListMap<>();
   private volatile boolean stopping;
 
+  /** Differs between the members of one machine, which must not all collect garbage at once. */
+  private final long originMillis;
+
   /** One run of a duty. */
   public interface Task {
     void run() throws IOException;
@@ -39,6 +42,7 @@ public final class Duties implements MetricSource {
 
   public Duties(DutyClock clock, ScheduledExecutorService timer) {
     this.clock = clock;
+    this.originMillis = Math.floorDiv(clock.nanoTime(), 1_000_000);
     this.timer = timer;
   }
 
@@ -60,7 +64,7 @@ public final class Duties implements MetricSource {
     Callable<Long> step =
         () -> {
           task.run();
-          long nowMillis = Math.floorDiv(clock.nanoTime(), 1_000_000);
+          long nowMillis = Math.floorDiv(clock.nanoTime(), 1_000_000) - originMillis;
           return millis > ALIGNED_MILLIS_MAX
               ? millis
               : millis - Math.floorMod(nowMillis, Math.max(1, millis));

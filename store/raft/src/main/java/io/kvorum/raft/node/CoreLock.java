@@ -16,7 +16,7 @@ final class CoreLock {
     this.retry = retry;
   }
 
-  /** Raft thread only. Waits for the round that the network thread may be running. */
+  /** Raft thread only. Waits for the round that another thread may be running. */
   void acquire() {
     lock.lock();
   }

@@ -32,7 +32,7 @@ final class LogStage implements AutoCloseable {
   private final SegmentedLog log;
   private final Transport transport;
   private final Consumer<Throwable> onFailure;
-  private final Runnable onDurable;
+  private final Consumer<Boolean> onDurable;
   private final OperationTracker raftActivity;
   private final OperationTracker logActivity = new OperationTracker();
   private final Doorbell bell = new Doorbell();
@@ -48,11 +48,11 @@ final class LogStage implements AutoCloseable {
   private volatile boolean stopping;
 
   /**
-   * @param onDurable runs on the log thread when appends have become durable
+   * @param onDurable runs on the log thread when appends have become durable, and is told whether that thread has nothing more to write
    * @param raftActivity records the writes that the raft thread makes itself
    * @param onFailure told once, on the log thread, when the log failed
    */
-  LogStage(SegmentedLog log, Transport transport, Runnable onDurable, OperationTracker raftActivity, Consumer<Throwable> onFailure) {
+  LogStage(SegmentedLog log, Transport transport, Consumer<Boolean> onDurable, OperationTracker raftActivity, Consumer<Throwable> onFailure) {
     this.log = log;
     this.transport = transport;
     this.onDurable = onDurable;
@@ -176,7 +176,7 @@ final class LogStage implements AutoCloseable {
       sync(logActivity);
       // Both queues have room for all appends that are under way.
       batch.forEach(done::offer);
-      onDurable.run();
+      onDurable.accept(queued.isEmpty());
     }
   }
 

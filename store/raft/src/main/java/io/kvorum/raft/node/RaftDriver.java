@@ -215,8 +215,8 @@ public final class RaftDriver implements RaftNode {
   }
 
   /** A leader's fsync mostly ends before a follower's acknowledgement arrives. Its round then has nothing to send, so the log thread runs it. */
-  private void synced() {
-    if (status.isLeader() && !loop.prefersRaftThread()) {
+  private void synced(boolean logIsIdle) {
+    if (logIsIdle && status.isLeader() && !loop.prefersRaftThread()) {
       loop.roundWithoutApply();
     } else {
       wake();

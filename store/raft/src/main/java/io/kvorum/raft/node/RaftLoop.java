@@ -65,7 +65,7 @@ final class RaftLoop {
   private volatile boolean ticking;
   private volatile boolean soleVoter;
 
-  /** The network thread has ticked, and the raft thread has not done its own work for that tick. */
+  /** Another thread has ticked, and the raft thread has not done its own work for that tick. */
   private volatile boolean tickedElsewhere;
 
   /** The raft thread will wake in time for the next read round. */
