@@ -40,8 +40,8 @@
     <operator>${project.build.directory}/operator/opt/kvorum</operator>
     <!-- NeverActAsServerClassMachine selects the serial collector unless the user chooses another, which UseSerialGC would forbid; TieredCompilation keeps the optimizing compiler. -->
     <jdk.options>-XX:+NeverActAsServerClassMachine -XX:+TieredCompilation</jdk.options>
-    <!-- Only Linux has this option, so it is not in jvm.options. -->
-    <store.options>${jdk.options} -XX:+UseTransparentHugePages</store.options>
+    <!-- The store's launcher explains these options, which not every JVM has. -->
+    <store.options>${jdk.options} -XX:+UseTransparentHugePages -XX:Tier0ProfileDelayFactor=1</store.options>
     <!-- The operator needs about 200 MiB beside its heap, and would need more with the optimizing compiler. Its caches live long.
          Without NewSize, the young generation keeps about 4 MiB until a full collection, and garbage fills the old one. -->
     <operator.options>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED ${jdk.options} -XX:+UseCompressedOops -XX:MaxRAMPercentage=55 -XX:NewRatio=6 -XX:NewSize=32m -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseCompactObjectHeaders -XX:TrimNativeHeapInterval=5000 -XX:-UsePerfData -XX:+ExitOnOutOfMemoryError -Djava.util.logging.manager=org.jboss.logmanager.LogManager</operator.options>
@@ -369,6 +369,7 @@
       </activation>
       <properties>
         <jdk.options>--enable-final-field-mutation=ALL-UNNAMED</jdk.options>
+        <store.options>${jdk.options} -XX:+UseTransparentHugePages</store.options>
       </properties>
     </profile>
     <profile>
