@@ -155,6 +155,9 @@ func newPlan(s settings) plan {
 		{"docs", tools, "the commands in the manual work", []step{
 			{name: "manual", run: `tools/docs/run.py --bin "${SERVER%/*}" --peers "$PEERS_BIN"`, needs: builtWithEtcd, requires: append([]requirement{ip}, clusterPrograms...), cores: 1},
 		}},
+		{"site", tools, "the manual builds as a site with every page in its sidebar, and its links, search and diagrams work in a browser, also on a phone", []step{
+			{name: "site", run: "../site/build && tools/site/run.sh", requires: []requirement{browser, npm, venv}, cores: 1},
+		}},
 		{"common", compatibility, "etcd's own black-box suite passes", onlyLong(s, []step{
 			// Its tests have ten seconds each, and start up to five servers in that time.
 			{name: "etcd-tests", run: "harness/peers/conformance/suite.sh 3.7", needs: []string{"package", "etcd"}, requires: []requirement{ip}, cores: 2, jvm: quick, retry: timeoutsOfEtcdTests},

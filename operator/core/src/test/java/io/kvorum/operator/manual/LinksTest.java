@@ -37,6 +37,19 @@ class LinksTest {
   }
 
   @Test
+  void everyPageOfTheManualIsInTheSidebarOfTheSite() throws IOException {
+    Path docs = ROOT.resolve("docs");
+    String sidebar = Files.readString(ROOT.resolve("site/mkdocs.yml"));
+
+    assertThat(pages())
+        .filteredOn(page -> page.startsWith(docs))
+        .isNotEmpty()
+        .filteredOn(page -> !sidebar.contains(" " + docs.relativize(page) + "\n"))
+        .as("the pages to add to nav in site/mkdocs.yml")
+        .isEmpty();
+  }
+
+  @Test
   void aLinkThatLeadsNowhereIsFound() throws IOException {
     Files.writeString(
         folder.resolve("other.md"),
