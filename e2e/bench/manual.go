@@ -16,8 +16,10 @@ import (
 	"kvorum.io/e2e/bench/report"
 )
 
+const readme = "../README.md"
+
 // pages are those of the manual that have blocks, which report.Block describes.
-var pages = []string{"../docs/benchmarks.md", "../README.md"}
+var pages = []string{"../docs/benchmarks.md", readme}
 
 type placedBlock struct {
 	report.Block
@@ -81,6 +83,7 @@ func readBlocks(only string) (lines []string, blocks map[string][]placedBlock, e
 			return nil, nil, fmt.Errorf("%w; run this command in the directory e2e", err)
 		}
 		for _, block := range report.Blocks(string(content)) {
+			block.Headline = page == readme
 			for _, line := range block.Commands() {
 				if strings.Contains(block.Command, only) && !slices.Contains(lines, line) {
 					lines = append(lines, line)
@@ -136,6 +139,7 @@ func (b placedBlock) write(measured map[string]report.Results, trial bool) error
 		}
 		return os.WriteFile(filepath.Join(filepath.Dir(b.page), b.Chart), []byte(results.RatiosChart(": throughput, /s")), 0o644)
 	}
+	b.Headline = b.Headline && !trial // A trial has only one round.
 	filled, err := b.Filled(results)
 	if err != nil || trial {
 		return err

@@ -5,6 +5,7 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -31,6 +32,11 @@ func TestEveryCommentOfTheManualHasAValidCommandAndATable(t *testing.T) {
 		if err != nil {
 			t.Errorf("%s: %v", line, err)
 		}
+		for _, block := range blocks[line] {
+			if block.page == readme && (!block.Headline || o.rounds < 3 || regexp.MustCompile(`\(\d+\.\d\d+\)`).MatchString(block.Text)) {
+				t.Errorf("%s: a table of the README needs at least three rounds, and ratios with one decimal", line)
+			}
+		}
 	}
 	if unmatched != 0 {
 		t.Errorf("%d comments are not directly above a table or a chart", unmatched)
@@ -51,6 +57,29 @@ func TestATableIsWrittenOnlyWhenAllItsCommandsAreMeasured(t *testing.T) {
 		err := block.write(measured, false)
 		if got, _ := os.ReadFile(block.page); err != nil || string(got) != want {
 			t.Errorf("after %d commands: %v\n%s", i+1, err, got)
+		}
+	}
+}
+
+func TestAHeadlineTableNeedsThreeRoundsAndHasOneDecimal(t *testing.T) {
+	const table = "<!-- bench: one -->\n| Measure | etcd | JVM | Native |\n|---|---:|---:|---:|\n| Start, s | a | b | c |\n"
+	block := placedBlock{report.Blocks(table)[0], filepath.Join(t.TempDir(), "page.md")}
+	block.Headline = true
+	if err := os.WriteFile(block.page, []byte(table), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	var results report.Results
+	for i, want := range []string{table, table, strings.Replace(table, "a | b | c", "100 | 157 (1.6) | 4 (< 0.1)", 1)} {
+		for server, value := range map[string]float64{report.Etcd: 100, report.Kvorum: 157, report.Native: 4} {
+			results.Add(server, "Start, s", value)
+		}
+		measured := map[string]report.Results{"one": results}
+		if err := block.write(measured, true); err != nil {
+			t.Errorf("a trial of %d rounds: %v", i+1, err)
+		}
+		err := block.write(measured, false)
+		if got, _ := os.ReadFile(block.page); (err != nil) != (want == table) || string(got) != want {
+			t.Errorf("after %d rounds: %v\n%s", i+1, err, got)
 		}
 	}
 }

@@ -21,8 +21,13 @@ type Block struct {
 	Command string
 	// Chart is the path of the image, and is empty for a table.
 	Chart string
-	lines []string
+	// Headline is set in the README, whose readers do not see how much rounds differ. Such a table has ratios with one decimal.
+	Headline bool
+	lines    []string
 }
+
+// headlineRounds is the least number of rounds whose median ignores an outlier.
+const headlineRounds = 3
 
 var (
 	blockPattern = regexp.MustCompile(`(?m)^<!-- bench: (.+) -->\n(?:((?:\|.*\n){3,})|!\[.*\]\((.+)\)\n)`)
@@ -32,7 +37,7 @@ var (
 // Blocks finds the blocks of a page.
 func Blocks(page string) (blocks []Block) {
 	for _, match := range blockPattern.FindAllStringSubmatch(page, -1) {
-		blocks = append(blocks, Block{match[0], match[1], match[3], strings.Split(strings.TrimSpace(match[2]), "\n")})
+		blocks = append(blocks, Block{Text: match[0], Command: match[1], Chart: match[3], lines: strings.Split(strings.TrimSpace(match[2]), "\n")})
 	}
 	return blocks
 }
@@ -58,7 +63,7 @@ func (b Block) Servers() (servers []string) {
 	return servers
 }
 
-// Filled returns the text of a table with new figures. It keeps the labels and the column Goal.
+// Filled returns the text of a table with new figures. It keeps the labels.
 func (b Block) Filled(results *Results) (string, error) {
 	heads, lines, base := cellsOf(b.lines[0]), slices.Clone(b.lines), ""
 	if slices.Contains(heads, Etcd) {
@@ -66,8 +71,8 @@ func (b Block) Filled(results *Results) (string, error) {
 	}
 	names := make([]string, max(0, slices.IndexFunc(heads, func(head string) bool { return serverOfHead[head] != "" })))
 	for _, head := range heads[len(names):] {
-		if serverOfHead[head] == "" && head != "Goal" {
-			return "", fmt.Errorf("the table of %q has the column %q; use etcd, JVM, Native, No store or Goal", b.Command, head)
+		if serverOfHead[head] == "" {
+			return "", fmt.Errorf("the table of %q has the column %q; use etcd, JVM, Native or No store", b.Command, head)
 		}
 	}
 	for at := 2; at < len(lines); at++ {
@@ -84,8 +89,15 @@ func (b Block) Filled(results *Results) (string, error) {
 			return "", fmt.Errorf("%q has measured no row %q; use a label from the table that it prints", b.Command, label)
 		}
 		for i, head := range heads {
-			if server, ok := serverOfHead[head]; ok {
+			server, ok := serverOfHead[head]
+			switch rounds := len(row.Values[server]); {
+			case !ok:
+			case !b.Headline:
 				cells[i] = row.cell(server, base)
+			case rounds >= headlineRounds:
+				cells[i] = row.headlineCell(server, base)
+			default:
+				return "", fmt.Errorf("the README needs %d rounds of %q, but %q has measured %d for %s; raise -rounds, or remove the row", headlineRounds, label, b.Command, rounds, head)
 			}
 		}
 		lines[at] = tableLine(cells)

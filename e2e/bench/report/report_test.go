@@ -75,9 +75,9 @@ func TestATableOfTheManualSelectsItsFigures(t *testing.T) {
 | | Failed | | |
 
 <!-- bench: two -->
-| New members | JVM | Goal |
-|---|---:|---:|
-| Start, s | 7 | 5 |
+| New members | JVM |
+|---|---:|
+| Start, s | 7 |
 
 <!-- bench: two -->
 | New members | JVM |

@@ -122,6 +122,18 @@ func (r *Row) cell(server, base string) string {
 	return text
 }
 
+func (r *Row) headlineCell(server, base string) string {
+	text := Number(Median(r.Values[server]))
+	switch ratio, ok := r.ratio(server, base); {
+	case !ok:
+		return text
+	case ratio > 0 && ratio < 0.05:
+		return text + " (< 0.1)"
+	default:
+		return text + fmt.Sprintf(" (%.1f)", ratio)
+	}
+}
+
 func tableLine(cells []string) string {
 	return strings.ReplaceAll("| "+strings.Join(cells, " | ")+" |", "  ", " ")
 }
