@@ -12,7 +12,6 @@ import io.kvorum.server.apply.Selection;
 import io.kvorum.server.apply.TxnPath;
 import io.kvorum.server.apply.ViewReader;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * Measures the response to a write before the write is proposed, so that a write whose response
@@ -39,13 +38,23 @@ final class WriteResponseCheck {
   }
 
   private static boolean comparesOrKeepsValues(TxnRequest txn) {
-    return txn.getCompareList().stream()
-            .anyMatch(compare -> compare.getTarget() == CompareTarget.VALUE)
-        || Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())
-            .anyMatch(
-                op ->
-                    op.getRequestPut().getIgnoreValue()
-                        || (op.hasRequestTxn() && comparesOrKeepsValues(op.getRequestTxn())));
+    for (int i = 0; i < txn.getCompareCount(); i++) {
+      if (txn.getCompare(i).getTarget() == CompareTarget.VALUE) {
+        return true;
+      }
+    }
+    return comparesOrKeepsValues(txn.getSuccessList())
+        || comparesOrKeepsValues(txn.getFailureList());
+  }
+
+  private static boolean comparesOrKeepsValues(List<RequestOp> ops) {
+    for (RequestOp op : ops) {
+      if (op.getRequestPut().getIgnoreValue()
+          || (op.hasRequestTxn() && comparesOrKeepsValues(op.getRequestTxn()))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private static long mostPairs(TxnRequest txn) {

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -29,8 +30,9 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
- * Brings applied changes to watchers. One thread owns all watchers and makes all calls on their streams; the raft thread and the event loops only put work
+ * Brings applied changes to watchers. One thread owns all watchers and makes the calls on their streams; the raft thread and the event loops put work
  * into its queue, so that the raft thread's part of a fan-out to any number of watchers is one queue entry per batch, and none while nobody watches.
+ * While the watch thread is idle, the raft thread delivers a small batch with few watchers itself, which costs less than waking that thread.
  *
  * <p>Bounds: at most {@link MemoryShares#watchQueueBytes} bytes of changes wait; a batch that finds no room is not queued, its watchers find it in history. Requests
  * are bounded by the window that each stream has for them.
@@ -44,10 +46,20 @@ public final class WatchHub implements ChangeListener, MetricSource, AutoCloseab
   /** Commands between two slices of history. */
   private static final int COMMANDS_PER_ROUND = 256;
 
+  /** The raft thread itself delivers at most this many changes, bytes of changes, and pairs of change and watcher. */
+  private static final int DIRECT_CHANGES_MAX = 4;
+
+  private static final long DIRECT_BYTES_MAX = 32 << 10;
+  private static final int DIRECT_MATCHES_MAX = 4;
+
   private static final int FRAGMENT_OVERHEAD_BYTES = 512 << 10;
   private static final long STOP_MILLIS = 5_000;
 
   private final Queue<Runnable> queue = new ConcurrentLinkedQueue<>();
+
+  /** Guards the core. The watch thread holds it except while it is parked, and no other thread waits for it. */
+  private final Semaphore coreLock = new Semaphore(0);
+
   private final AtomicLong queuedBytes = new AtomicLong();
   private final AtomicLong queuedChanges = new AtomicLong();
   private final LongSupplier queuedBytesMax;
@@ -111,6 +123,9 @@ public final class WatchHub implements ChangeListener, MetricSource, AutoCloseab
     for (Change change : changes) {
       bytes += change.key().length + change.encoded().length + CHANGE_OVERHEAD_BYTES;
     }
+    if (changes.size() <= DIRECT_CHANGES_MAX && bytes <= DIRECT_BYTES_MAX && deliverDirectly(previous, revision, changes)) {
+      return;
+    }
     if (queuedBytes.get() > 0 && queuedBytes.get() + bytes > queuedBytesMax.getAsLong()) {
       lostRevision = revision;
       return;
@@ -124,6 +139,28 @@ public final class WatchHub implements ChangeListener, MetricSource, AutoCloseab
           queuedChanges.addAndGet(-changes.size());
           core.published(previous, revision, changes);
         });
+  }
+
+  /** Returns false if the batch is left to the watch thread. */
+  private boolean deliverDirectly(long previous, long revision, List<Change> changes) {
+    if (!coreLock.tryAcquire()) {
+      return false;
+    }
+    try {
+      // After a gap, every watcher must be sent to the history.
+      if (!queue.isEmpty() || previous != core.revision() || core.matches(changes) > DIRECT_MATCHES_MAX) {
+        return false;
+      }
+      core.published(previous, revision, changes);
+      if (core.behindCount() > 0 || memory.nanosUntilRetry() != Long.MAX_VALUE) {
+        LockSupport.unpark(thread);
+      }
+    } catch (RuntimeException | Error e) {
+      failed(e);
+    } finally {
+      coreLock.release();
+    }
+    return true;
   }
 
   @Override
@@ -312,11 +349,7 @@ public final class WatchHub implements ChangeListener, MetricSource, AutoCloseab
       try {
         round();
       } catch (RuntimeException | Error e) {
-        // Clients resume at their own revision, so ending every stream loses nothing, whereas going on from a half-made step could.
-        LOG.log(System.Logger.Level.ERROR, "watch delivery failed; closing all watch streams, clients open them again", e);
-        WatchCore failed = core;
-        core = cores.get();
-        failed.closeAll(EtcdError.SERVER_STOPPED.status());
+        failed(e);
       }
     }
     for (Runnable left = queue.poll(); left != null; left = queue.poll()) {
@@ -324,6 +357,14 @@ public final class WatchHub implements ChangeListener, MetricSource, AutoCloseab
     }
     // Unavailable, as when a connection breaks: clients resume elsewhere. At "watch canceled" they would give up.
     core.closeAll(EtcdError.SERVER_STOPPED.status());
+  }
+
+  /** Clients resume at their own revision, so ending every stream loses nothing, whereas going on from a half-made step could. */
+  private void failed(Throwable cause) {
+    LOG.log(System.Logger.Level.ERROR, "watch delivery failed; closing all watch streams, clients open them again", cause);
+    WatchCore failed = core;
+    core = cores.get();
+    failed.closeAll(EtcdError.SERVER_STOPPED.status());
   }
 
   private void round() {
@@ -348,7 +389,9 @@ public final class WatchHub implements ChangeListener, MetricSource, AutoCloseab
   private void park(long nanos) {
     parked = true;
     if (queue.isEmpty() && running) {
+      coreLock.release();
       LockSupport.parkNanos(this, nanos);
+      coreLock.acquireUninterruptibly();
     }
     parked = false;
   }

@@ -28,6 +28,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -61,6 +63,7 @@ class WatchHubTest {
   /** Takes everything; can be made to keep the watch thread in a call. */
   private static class Sink implements WatchSink {
     final BlockingQueue<WatchResponse> received = new LinkedBlockingQueue<>();
+    volatile Thread sender;
 
     @Override
     public boolean isReady() {
@@ -69,6 +72,7 @@ class WatchHubTest {
 
     @Override
     public void send(WatchMessage message) {
+      sender = Thread.currentThread();
       received.add(message.toResponse());
     }
 
@@ -145,6 +149,72 @@ class WatchHubTest {
         .contains(loop + "progress_duration_seconds_count 0\n");
   }
 
+  @ParameterizedTest
+  @CsvSource({"4, 1, 1, true", "1, 4, 1, true", "5, 1, 1, false", "3, 2, 1, false", "1, 5, 1, false", "1, 1, 40000, false"})
+  void theWriterDeliversOnlySmallBatchesToFewWatchers(int watchers, int keys, int valueBytes, boolean direct) throws Exception {
+    Sink sink = watch(on("a", "b"));
+    for (int i = 1; i < watchers; i++) {
+      watch(on("a", "b"));
+    }
+    awaitIdle(sink.sender);
+    write(txn -> IntStream.range(0, keys).forEach(i -> put("a" + i, "x".repeat(valueBytes)).run(txn)));
+    assertThat(sink.next().getEventsCount()).isEqualTo(keys);
+    assertThat(sink.sender == Thread.currentThread()).isEqualTo(direct);
+  }
+
+  @Test
+  void anEventThatFindsNoBufferIsSentWithoutAnotherWrite() throws Exception {
+    AtomicBoolean refusesOnce = new AtomicBoolean();
+    Sink sink =
+        new Sink() {
+          @Override
+          public boolean reserve(long bytes) {
+            return !refusesOnce.getAndSet(false);
+          }
+        };
+    hub.create(hub.open(sink), on("a").build(), Principal.UNRESTRICTED, null);
+    assertThat(sink.next().getCreated()).isTrue();
+    awaitIdle(sink.sender);
+    refusesOnce.set(true);
+    write(put("a", "v"));
+    assertThat(sink.next().getEventsCount()).isOne();
+    assertThat(refusesOnce).isFalse();
+  }
+
+  @Test
+  void aFailedDeliveryEndsTheStreamsAndNotTheWriter() throws Exception {
+    CompletableFuture<Status> ended = new CompletableFuture<>();
+    Sink broken =
+        new Sink() {
+          @Override
+          public void send(WatchMessage message) {
+            super.send(message);
+            if (message.eventCount() > 0) {
+              throw new IllegalArgumentException("planted");
+            }
+          }
+
+          @Override
+          public void close(Status status) {
+            ended.complete(status);
+          }
+        };
+    hub.create(hub.open(broken), on("a").build(), Principal.UNRESTRICTED, null);
+    assertThat(broken.next().getCreated()).isTrue();
+    awaitIdle(broken.sender);
+    write(put("a", "v"));
+    assertThat(ended.get(30, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+    Sink next = watch(on("a"));
+    write(put("a", "w"));
+    assertThat(next.next().getEvents(0).getKv().getModRevision()).isEqualTo(store.revision());
+  }
+
+  /** A watch thread can be woken once more for commands that it has already run. */
+  private void awaitIdle(Thread watchThread) throws Exception {
+    AtomicInteger checks = new AtomicInteger();
+    Await.until("the watch thread is idle", 30, () -> LockSupport.getBlocker(watchThread) == hub && watchThread.getState() == Thread.State.TIMED_WAITING ? checks.incrementAndGet() > 1 : checks.getAndSet(0) < 0);
+  }
+
   @Test
   void aBatchWithoutRoomIsFoundInHistory() throws Exception {
     CountDownLatch inCall = new CountDownLatch(1);
@@ -166,9 +236,9 @@ class WatchHubTest {
         };
     hub.create(hub.open(stuck), on("a").build(), Principal.UNRESTRICTED, null);
     assertThat(stuck.next().getCreated()).isTrue();
-    write(put("a", "first"));
-    assertThat(inCall.await(30, TimeUnit.SECONDS)).isTrue();
     String megabyte = "x".repeat(1 << 20);
+    write(put("a", megabyte));
+    assertThat(inCall.await(30, TimeUnit.SECONDS)).isTrue();
     int writes = (int) (hub.memory().shares().watchQueueBytes() >> 20) + 6;
     for (int i = 0; i < writes; i++) {
       write(put("a", megabyte));

@@ -73,15 +73,15 @@ public final class LogScrubber {
     long end = next.get().end();
     long at = from;
     try (SegmentReader reader = SegmentReader.open(disk, segment.path())) {
-      if (reader.header().sequence() == segment.sequence()
-          && !reader.header().equals(segment.header())) {
+      boolean expected = reader.header().equals(segment.header());
+      if (!expected && reader.header().sequence() == segment.sequence()) {
         throw new LogContradictionException(
             segment.path()
                 + " was replaced by a file of another WAL while this member was running; put the"
                 + " right file back, or replace this member");
       }
       for (; at < Math.min(end, from + maxBytes); at = reader.next()) {
-        if (!reader.header().equals(segment.header()) || !reader.read(at)) {
+        if (!expected || !reader.read(at)) {
           throw new LogCorruptException(segment.path(), at, "a record can no longer be read");
         }
       }
