@@ -61,10 +61,10 @@ var commands = []command{
 
 // options are the flags of all commands.
 type options struct {
-	server, native, old, flags, peers, out string
-	alone, trial                           bool
-	rounds                                 int
-	scale                                  float64
+	server, native, old, oldNative, flags, peers, out string
+	alone, trial                                      bool
+	rounds                                            int
+	scale                                             float64
 }
 
 func defaults() options {
@@ -82,7 +82,7 @@ func (o *options) declare(flags *flag.FlagSet) {
 
 func (o options) servers() []measure.Server {
 	flags := strings.Fields(o.flags)
-	all := []measure.Server{{Name: report.Etcd, Program: filepath.Join(o.peers, "etcd")}, {Name: report.Old, Program: o.old},
+	all := []measure.Server{{Name: report.Etcd, Program: filepath.Join(o.peers, "etcd")}, {Name: report.Old, Program: o.old}, {Name: report.OldNative, Program: o.oldNative},
 		{Name: report.Kvorum, Program: o.server, Flags: flags}, {Name: report.Native, Program: o.native, Flags: flags}}
 	return slices.DeleteFunc(all, func(s measure.Server) bool { return s.Program == "" || o.alone && s.IsEtcd() })
 }
@@ -100,6 +100,7 @@ func (o *options) parse(arguments []string) (func(*measure.Session), error) {
 	flags := flag.NewFlagSet(arguments[0], flag.ExitOnError)
 	o.declare(flags)
 	flags.StringVar(&o.old, "old", "", "another build of Kvorum, to measure it too")
+	flags.StringVar(&o.oldNative, "old-native", "", "another native executable, to measure it beside -native")
 	flags.BoolVar(&o.alone, "alone", o.alone, "leave etcd out")
 	flags.StringVar(&o.flags, "flags", "", "further flags for -server and -native, separated by spaces")
 	flags.IntVar(&o.rounds, "rounds", commands[i].rounds, "the number of turns of each server")

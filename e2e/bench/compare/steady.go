@@ -56,6 +56,9 @@ func steady(c comparison) {
 	inTurns(func(s apiServer) {
 		s.Note("An idle kube-apiserver: CPU, millicores", 1000*s.Cores(func() { measure.Check(suite.Pause(c.Ctx, c.Period(5*time.Second))) }))
 	})
+	for _, s := range servers {
+		s.Note("An idle kube-apiserver: anonymous memory, MiB", s.Usage().AnonymousMiB)
+	}
 	inTurns(func(s apiServer) {
 		s.Note("64 callers through kube-apiserver: throughput, /s", s.create(measure.Load{Workers: 64, Count: c.Scaled(3000)}).Rate()).Gate = true
 	})

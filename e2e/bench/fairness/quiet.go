@@ -103,7 +103,7 @@ func (c client) flood(kind string, idle sample) {
 	}
 	c.Note(name+": the flood's throughput, MB/s", measure.NumberAfter(lines.Text(), "rate"))
 	c.Note(name+": failed requests of the flood", measure.NumberAfter(lines.Text(), "failed"))
-	if !met && !c.IsEtcd() && c.Name != report.Old {
+	if !met && !c.IsEtcd() && !report.IsOlder(c.Name) {
 		c.Missed = append(c.Missed, fmt.Sprintf("%s: the quiet client of %s had failures, lost leases, or more than %d times its idle p99", name, c.Name, slowdownMax))
 	}
 }

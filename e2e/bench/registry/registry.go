@@ -90,7 +90,7 @@ func (o options) turn(s *measure.Session, server measure.Server, chosen []string
 	if err := s.Try(func() { r.measure(chosen) }); err != nil {
 		// That the other servers are overloaded is a result too.
 		measure.Check(s.Ctx.Err())
-		measure.Require(server.IsEtcd() || server.Name == report.Old, "%w\n%s", err, r.cluster.Members[0].Tail())
+		measure.Require(server.IsEtcd() || report.IsOlder(server.Name), "%w\n%s", err, r.cluster.Members[0].Tail())
 		fmt.Fprintf(os.Stderr, "bench: %s: %v\n", server.Name, err)
 	}
 }

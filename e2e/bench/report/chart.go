@@ -12,7 +12,7 @@ import (
 
 const chartWidth = 1000
 
-var colors = map[string]string{Kvorum: "#2563eb", Native: "#059669", Old: "#94a3b8", Etcd: "#d97706", NoStore: "#0f172a"}
+var colors = map[string]string{Kvorum: "#2563eb", Native: "#059669", Old: "#94a3b8", OldNative: "#a855f7", Etcd: "#d97706", NoStore: "#0f172a"}
 
 // A Curve is a measure over time or size. Its chart joins the medians of each server's points with the same X.
 type Curve struct {
@@ -31,7 +31,7 @@ func (r *Results) AddPoint(server, title string, logarithmic bool, x, y float64)
 }
 
 func (r *Results) legend() (legend string) {
-	names := map[string]string{Etcd: "orange: etcd", Kvorum: "blue: JVM", Native: "green: native", Old: "grey: older build", NoStore: "black: no store"}
+	names := map[string]string{Etcd: "orange: etcd", Kvorum: "blue: JVM", Native: "green: native", Old: "grey: older build", OldNative: "purple: older executable", NoStore: "black: no store"}
 	for _, server := range r.Servers {
 		legend += "; " + cmp.Or(names[server], server)
 	}

@@ -57,6 +57,20 @@ func TestTheTableHasMediansAndRatios(t *testing.T) {
 `)
 }
 
+func TestFiveRoundsShowTheirSpreadAndEachBuildHasItsOlderOne(t *testing.T) {
+	var r Results
+	for _, rate := range []float64{150, 120, 300, 160, 140} {
+		r.Add(Etcd, "Put, /s", 100)
+		r.Add(OldNative, "Put, /s", 200)
+		r.Add(Native, "Put, /s", rate).Gate = true
+	}
+	expect(t, r.Table(), `| Measure | etcd | Old native | Native | Native / Old native |
+|---|---:|---:|---:|---:|
+| Put, /s | 100 | 200 (2.00; 2.00–2.00) | 150 (1.50; 1.20–3.00) | 0.75 |
+`)
+	expect(t, strings.Join(r.Regressions(), "\n"), "Put, /s is 150 (0.75; 0.60–1.50), and the older build has 200")
+}
+
 func TestOnlyAGatedRowThatIsClearlyBehindIsARegression(t *testing.T) {
 	r := measured()
 	r.Add(Old, "Not gated, s", 1)

@@ -14,9 +14,22 @@ const (
 	Old    = "Old"
 	Kvorum = "Kvorum"
 	Native = "Native"
+	// OldNative is to Native what Old is to Kvorum.
+	OldNative = "Old native"
 	// NoStore answers at once, and is the upper limit of a machine.
 	NoStore = "No store"
 )
+
+// spreadRounds is the least number of rounds for which a cell shows how much they differ.
+const spreadRounds = 5
+
+type buildPair struct{ current, older string }
+
+// comparedBuilds are the builds that may have an older one beside them.
+var comparedBuilds = []buildPair{{Kvorum, Old}, {Native, OldNative}}
+
+// IsOlder is true for the older builds, which need not meet any goal.
+func IsOlder(server string) bool { return server == Old || server == OldNative }
 
 // A Row holds each server's values of all rounds. Its label ends with the unit, and a higher value is better only for "/s".
 type Row struct {
@@ -116,10 +129,14 @@ func (r *Row) SortedRatios(server, base string) (ratios []float64) {
 
 func (r *Row) cell(server, base string) string {
 	text := Number(Median(r.Values[server]))
-	if ratio, ok := r.ratio(server, base); ok {
-		text += fmt.Sprintf(" (%.2f)", ratio)
+	ratio, ok := r.ratio(server, base)
+	if !ok {
+		return text
 	}
-	return text
+	if rounds := r.SortedRatios(server, base); len(rounds) >= spreadRounds {
+		return text + fmt.Sprintf(" (%.2f; %.2f–%.2f)", ratio, rounds[0], rounds[len(rounds)-1])
+	}
+	return text + fmt.Sprintf(" (%.2f)", ratio)
 }
 
 func (r *Row) headlineCell(server, base string) string {
@@ -141,9 +158,9 @@ func tableLine(cells []string) string {
 // Table prints the medians as Markdown, in the manual's format.
 func (r *Results) Table() string {
 	head := append([]string{"Measure"}, r.Servers...)
-	withOld := slices.Index(r.Servers, Old) > 0
-	if withOld {
-		head = append(head, "Kvorum / Old")
+	pairs := slices.DeleteFunc(slices.Clone(comparedBuilds), func(pair buildPair) bool { return slices.Index(r.Servers, pair.older) <= 0 })
+	for _, pair := range pairs {
+		head = append(head, pair.current+" / "+pair.older)
 	}
 	text := tableLine(head) + "\n|---|" + strings.Repeat("---:|", len(head)-1) + "\n"
 	for _, row := range r.Rows {
@@ -152,8 +169,10 @@ func (r *Results) Table() string {
 		for i, server := range r.Servers {
 			cells[1+i] = row.cell(server, r.Servers[0])
 		}
-		if ratio, ok := row.ratio(Kvorum, Old); ok && withOld {
-			cells[len(cells)-1] = fmt.Sprintf("%.2f", ratio)
+		for i, pair := range pairs {
+			if ratio, ok := row.ratio(pair.current, pair.older); ok {
+				cells[1+len(r.Servers)+i] = fmt.Sprintf("%.2f", ratio)
+			}
 		}
 		text += tableLine(cells) + "\n"
 	}
@@ -163,8 +182,10 @@ func (r *Results) Table() string {
 // Regressions describes the gated rows in which the older build is ahead by more than two runs of one build differ.
 func (r *Results) Regressions() (found []string) {
 	for _, row := range r.Rows {
-		if advantage, ok := row.advantage(Kvorum, Old); ok && row.Gate && advantage < 0.92 {
-			found = append(found, fmt.Sprintf("%s is %s, and the older build has %s", row.Label, row.cell(Kvorum, Old), row.cell(Old, Old)))
+		for _, pair := range comparedBuilds {
+			if advantage, ok := row.advantage(pair.current, pair.older); ok && row.Gate && advantage < 0.92 {
+				found = append(found, fmt.Sprintf("%s is %s, and the older build has %s", row.Label, row.cell(pair.current, pair.older), row.cell(pair.older, pair.older)))
+			}
 		}
 	}
 	return found
