@@ -81,7 +81,7 @@ func furtherRows() []row {
 		{"discovery/ integrations/ operator/api/ crds/ release/maven.sh checks/api.sh", "api-of-libraries"},
 		{"operator/console/", "console"},
 		{"docs/ kvorum", "manual"},
-		{"docs/ site/ e2e/tools/site/", "site"},
+		{"docs/ CHANGELOG.md site/ e2e/tools/site/", "site"},
 		{"store/tools/src/main/", "commands manual"},
 		{"store/config/src/main/ store/server/src/main/ store/*/main/*/runtime/ store/*/main/*/tls/ store/*/main/*/x509/", "startup manual startup-all etcd-tests"},
 		{"store/net/src/main/", "gateway hostile tenants"},

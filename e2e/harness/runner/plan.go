@@ -3,7 +3,9 @@ package main
 import (
 	"fmt"
 	"os"
+	"runtime"
 	"slices"
+	"strings"
 	"time"
 
 	"kvorum.io/e2e/harness/project"
@@ -67,7 +69,7 @@ var (
 func newPlan(s settings) plan {
 	p := plan{preparations: preparations(s), suites: []suite{
 		{"test", unit, "the README's test command passes", []step{
-			{name: "mvnw-test", run: `if [ -n "$TEST_LOG" ]; then grep -a "Tests run:" "$TEST_LOG"; if grep -a '^.WARNING. .*[.]java:' "$TEST_LOG"; then echo "The compiler has warned; see above."; exit 1; fi; else ` + seededMaven + " test; fi", cores: 2, skips: skipsWithoutRoot()},
+			{name: "mvnw-test", run: `if [ -n "$TEST_LOG" ]; then grep -a "Tests run:" "$TEST_LOG"; if grep -a '^.WARNING. .*[.]java:' "$TEST_LOG"; then echo "The compiler has warned; see above."; exit 1; fi; else ` + seededMaven + " test; fi", cores: 2, skips: skipsOnThisMachine()},
 		}},
 		{"k8s", kubernetes, "the chart renders, the README's steps work, and the operator performs a rolling update on a real node", []step{
 			scenarios(s, "real-node", "essentials"),
@@ -179,7 +181,7 @@ func newPlan(s settings) plan {
 			{name: "harness", run: goTest + "./harness/runner ./kubernetes/operator/... ./reliability/histories/... ./reliability/disasters/ledger ./bench/... ./harness/local ./harness/mvnw\n" +
 				goTest + `./harness/local/command -server "$PEERS_BIN/etcd"` + "\n" +
 				"python3 -B -m unittest discover -s tools/docs -p '*_test.py'",
-				needs: []string{"go-programs", "etcd"}, requires: []requirement{python, ip, curl, program("wget", "wget")}, cores: 0.4, skips: skipsWithoutRoot()},
+				needs: []string{"go-programs", "etcd"}, requires: []requirement{python, ip, curl, program("wget", "wget")}, cores: 0.4, skips: skipsOnThisMachine()},
 		}},
 		{"apps", extended, "Patroni, CoreDNS and the npm client work unmodified; the long version adds the Rust client", onlyLong(s, []step{
 			application("patroni"), application("coredns"), application("node"),
@@ -272,17 +274,23 @@ func onlyLong(s settings, always []step, more ...step) []step {
 
 const rootOnlyTests = `\.(BackupByHandTest|FolderStoreTest|FullDestinationTest|FullDiskTest|SavedStateTest)$`
 
-// skipsWithoutRoot matches the tests that need root, unless they can run.
-func skipsWithoutRoot() string {
-	if os.Geteuid() == 0 {
-		return ""
+func skipsOnThisMachine() string { return expectedSkips(os.Geteuid() == 0, runtime.GOARCH) }
+
+// expectedSkips matches the tests that need root or amd64, unless they can run.
+func expectedSkips(root bool, architecture string) string {
+	var tests []string
+	if !root {
+		tests = append(tests, rootOnlyTests, "TestAProcessSeesTheImitatedHardware")
 	}
-	return rootOnlyTests + "|TestAProcessSeesTheImitatedHardware"
+	if architecture != "amd64" {
+		tests = append(tests, `\.FastSignaturesTest$`)
+	}
+	return strings.Join(tests, "|")
 }
 
 func javaIntegration(name, options string) step {
 	return step{name: name, run: seededMaven + " --fail-at-end -Pintegration " + options, needs: []string{"package", "etcd"},
-		requires: []requirement{gcc, openssl}, cores: 1, skips: skipsWithoutRoot()}
+		requires: []requirement{gcc, openssl}, cores: 1, skips: skipsOnThisMachine()}
 }
 
 func scenarios(s settings, name, group string, requires ...requirement) step {

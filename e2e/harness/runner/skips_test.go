@@ -1,6 +1,7 @@
 package main
 
 import (
+	"path"
 	"strings"
 	"testing"
 	"time"
@@ -28,5 +29,17 @@ func TestACountOfZeroIsNoSkip(t *testing.T) {
 	output := "[INFO] Tests run: 3, Failures: 0, Errors: 0, Skipped: 0, Time elapsed: 1 s -- in a.B\nℹ skipped 0\n--- PASS: TestSkips\n"
 	if found, err := unexpectedSkips(strings.NewReader(output), ""); found != nil || err != nil {
 		t.Errorf("the skips are %q, %v", found, err)
+	}
+}
+
+func TestOnlyOtherArchitecturesMaySkipTheTestsForAmd64(t *testing.T) {
+	for file := range strings.FieldsSeq(mustGit(t, "../../..", "grep", "-l", `architectures = "amd64"`, "--", "*.java")) {
+		class := strings.TrimSuffix(path.Base(file), ".java")
+		output := "Tests run: 1, Skipped: 1, -- in io.kvorum." + class + "\nTests run: 1, Skipped: 1, -- in io.kvorum.OtherTest\n"
+		for architecture, unexpected := range map[string]int{"amd64": 2, "arm64": 1} {
+			if found, _ := unexpectedSkips(strings.NewReader(output), expectedSkips(true, architecture)); len(found) != unexpected {
+				t.Errorf("on %s, these skips fail a step: %q", architecture, found)
+			}
+		}
 	}
 }
