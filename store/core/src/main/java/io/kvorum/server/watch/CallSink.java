@@ -38,6 +38,11 @@ final class CallSink implements WatchSink {
   }
 
   @Override
+  public boolean isInProcess() {
+    return connection == null;
+  }
+
+  @Override
   public boolean canSend(long bytes, long events) {
     return connection == null
         ? MemoryShares.decodedBytes(bytes, events) <= Math.min(Integer.MAX_VALUE, Math.min(memory.shares().responseHeapBytes(), memory.ledger().heap().besideDataBytes()))

@@ -109,6 +109,11 @@ final class EncodedEvent {
     return creation ? null : previous(view, change.key(), change.main());
   }
 
+  /** As the other method. A creation opens no view. */
+  static Record previous(LazyView view, Change change) {
+    return !change.delete() && change.createRevision() == change.main() ? null : previous(view.get(), change.key(), change.main());
+  }
+
   private static Record previous(ReadView view, byte[] key, long main) {
     return main - 1 < view.compactRevision() ? null : view.getAt(key, main - 1);
   }

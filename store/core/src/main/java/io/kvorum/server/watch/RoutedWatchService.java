@@ -171,6 +171,11 @@ public final class RoutedWatchService implements BindableService, MetricSource {
     }
 
     @Override
+    public boolean isInProcess() {
+      return call.isInProcess();
+    }
+
+    @Override
     public boolean canSend(long bytes, long events) {
       return call.canSend(bytes, events);
     }

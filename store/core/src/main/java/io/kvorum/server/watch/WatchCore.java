@@ -280,13 +280,8 @@ final class WatchCore {
     revision = newest;
   }
 
-  /** Returns the number of pairs of a change and a synced watcher of its key. */
-  long matches(List<Change> changes) {
-    matches = 0;
-    for (Change change : changes) {
-      index.match(change.key(), bag -> matches += bag.size());
-    }
-    return matches;
+  boolean isCheap(List<Change> changes) {
+    return DirectDelivery.isCheap(changes, index, store);
   }
 
   private static int revisionsIn(List<Change> changes) {

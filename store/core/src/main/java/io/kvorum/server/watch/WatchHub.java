@@ -33,6 +33,7 @@ import java.util.random.RandomGenerator;
  * Brings applied changes to watchers. One thread owns all watchers and makes the calls on their streams; the raft thread and the event loops put work
  * into its queue, so that the raft thread's part of a fan-out to any number of watchers is one queue entry per batch, and none while nobody watches.
  * While the watch thread is idle, the raft thread delivers a small batch with few watchers itself, which costs less than waking that thread.
+ * It then takes the place of the watch thread for all classes of this package.
  *
  * <p>Bounds: at most {@link MemoryShares#watchQueueBytes} bytes of changes wait; a batch that finds no room is not queued, its watchers find it in history. Requests
  * are bounded by the window that each stream has for them.
@@ -45,12 +46,6 @@ public final class WatchHub implements ChangeListener, MetricSource, AutoCloseab
 
   /** Commands between two slices of history. */
   private static final int COMMANDS_PER_ROUND = 256;
-
-  /** The raft thread itself delivers at most this many changes, bytes of changes, and pairs of change and watcher. */
-  private static final int DIRECT_CHANGES_MAX = 4;
-
-  private static final long DIRECT_BYTES_MAX = 32 << 10;
-  private static final int DIRECT_MATCHES_MAX = 4;
 
   private static final int FRAGMENT_OVERHEAD_BYTES = 512 << 10;
   private static final long STOP_MILLIS = 5_000;
@@ -116,15 +111,12 @@ public final class WatchHub implements ChangeListener, MetricSource, AutoCloseab
       return;
     }
     publishedRevision = revision;
-    if (core.watcherCount() == 0) {
+    if (core.watcherCount() == 0 || deliverDirectly(previous, revision, changes)) {
       return;
     }
     long bytes = 0;
     for (Change change : changes) {
       bytes += change.key().length + change.encoded().length + CHANGE_OVERHEAD_BYTES;
-    }
-    if (changes.size() <= DIRECT_CHANGES_MAX && bytes <= DIRECT_BYTES_MAX && deliverDirectly(previous, revision, changes)) {
-      return;
     }
     if (queuedBytes.get() > 0 && queuedBytes.get() + bytes > queuedBytesMax.getAsLong()) {
       lostRevision = revision;
@@ -148,7 +140,7 @@ public final class WatchHub implements ChangeListener, MetricSource, AutoCloseab
     }
     try {
       // After a gap, every watcher must be sent to the history.
-      if (!queue.isEmpty() || previous != core.revision() || core.matches(changes) > DIRECT_MATCHES_MAX) {
+      if (!queue.isEmpty() || previous != core.revision() || !core.isCheap(changes)) {
         return false;
       }
       core.published(previous, revision, changes);

@@ -7,6 +7,11 @@ interface WatchSink {
   /** Whether a response would go out without piling up in the transport's buffer. */
   boolean isReady();
 
+  /** Whether the receiver is in this process, like the JSON gateway, and so does its work in {@link #send}. */
+  default boolean isInProcess() {
+    return false;
+  }
+
   /** Whether a response of this size can ever be sent. */
   default boolean canSend(long bytes, long events) {
     return bytes <= Integer.MAX_VALUE;

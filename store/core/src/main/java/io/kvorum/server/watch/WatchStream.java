@@ -97,6 +97,10 @@ final class WatchStream {
     return closed;
   }
 
+  boolean isInProcess() {
+    return sink.isInProcess();
+  }
+
   /** Everything so far is with the transport, which wants more. */
   boolean keepsUp() {
     return fragmenting == null && backlog.isEmpty() && writable();

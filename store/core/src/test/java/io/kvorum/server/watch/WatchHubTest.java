@@ -162,6 +162,25 @@ class WatchHubTest {
     assertThat(sink.sender == Thread.currentThread()).isEqualTo(direct);
   }
 
+  @ParameterizedTest
+  @CsvSource({"100, false, true", "40000, false, false", "100, true, false"})
+  void theWriterLeavesLargePreviousValuesAndTheGatewayToTheWatchThread(int previousBytes, boolean inProcess, boolean direct) throws Exception {
+    write(put("a", "x".repeat(previousBytes)));
+    Sink sink =
+        new Sink() {
+          @Override
+          public boolean isInProcess() {
+            return inProcess;
+          }
+        };
+    hub.create(hub.open(sink), on("a").setPrevKv(true).build(), Principal.UNRESTRICTED, null);
+    assertThat(sink.next().getCreated()).isTrue();
+    awaitIdle(sink.sender);
+    write(put("a", "v"));
+    assertThat(sink.next().getEvents(0).getPrevKv().getValue()).hasSize(previousBytes);
+    assertThat(sink.sender == Thread.currentThread()).isEqualTo(direct);
+  }
+
   @Test
   void anEventThatFindsNoBufferIsSentWithoutAnotherWrite() throws Exception {
     AtomicBoolean refusesOnce = new AtomicBoolean();
@@ -209,10 +228,13 @@ class WatchHubTest {
     assertThat(next.next().getEvents(0).getKv().getModRevision()).isEqualTo(store.revision());
   }
 
-  /** A watch thread can be woken once more for commands that it has already run. */
+  /** Requires two checks in a row, because a watch thread can be woken once more for commands that it has already run. */
   private void awaitIdle(Thread watchThread) throws Exception {
     AtomicInteger checks = new AtomicInteger();
-    Await.until("the watch thread is idle", 30, () -> LockSupport.getBlocker(watchThread) == hub && watchThread.getState() == Thread.State.TIMED_WAITING ? checks.incrementAndGet() > 1 : checks.getAndSet(0) < 0);
+    Await.until("the watch thread is idle", 30, () -> {
+      boolean parked = LockSupport.getBlocker(watchThread) == hub && watchThread.getState() == Thread.State.TIMED_WAITING;
+      return checks.updateAndGet(inARow -> parked ? inARow + 1 : 0) > 1;
+    });
   }
 
   @Test

@@ -153,12 +153,11 @@ final class LogStage implements AutoCloseable {
       while (!stopping) {
         long began = System.nanoTime();
         bell.await(began - wrote < IDLE_NANOS ? REST_NANOS : IDLE_NANOS);
-        if (!queued.isEmpty()) {
+        if (work()) {
           wrote = System.nanoTime();
         } else if (System.nanoTime() - began >= REST_NANOS) {
           mark(logActivity);
         }
-        work();
       }
       work();
     } catch (IOException | RuntimeException | Error e) {
@@ -167,7 +166,9 @@ final class LogStage implements AutoCloseable {
     }
   }
 
-  private void work() throws IOException {
+  /** Returns whether there was anything to write. */
+  private boolean work() throws IOException {
+    boolean worked = false;
     for (Work first = queued.poll(); first != null; first = queued.poll()) {
       List<Work> batch = new ArrayList<>();
       for (Work next = first; next != null; next = queued.poll()) {
@@ -177,7 +178,9 @@ final class LogStage implements AutoCloseable {
       // Both queues have room for all appends that are under way.
       batch.forEach(done::offer);
       onDurable.accept(queued.isEmpty());
+      worked = true;
     }
+    return worked;
   }
 
   private void send(List<Message> messages) {
