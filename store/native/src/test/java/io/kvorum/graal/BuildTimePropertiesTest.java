@@ -28,6 +28,7 @@ class BuildTimePropertiesTest {
   /** The JDK reads these at each use, or in a class that is initialized at run time. */
   private static final Set<String> READ_AT_RUN_TIME =
       Set.of(
+          "java.library.path",
           "javax.net.ssl.trustStore",
           "jdk.virtualThreadScheduler.parallelism",
           "networkaddress.cache.ttl",
