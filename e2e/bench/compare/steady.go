@@ -16,6 +16,7 @@ import (
 	restclient "k8s.io/client-go/rest"
 
 	"kvorum.io/e2e/bench/measure"
+	"kvorum.io/e2e/bench/report"
 	"kvorum.io/e2e/harness/local"
 	"kvorum.io/e2e/harness/suite"
 )
@@ -36,8 +37,12 @@ func steady(c comparison) {
 	for _, server := range c.Servers {
 		began := time.Now()
 		s := startAPIServer(c.withTLS(server))
-		s.create(light(max(time.Second, c.Period(2*time.Minute)-time.Since(began))))
-		s.Note("The first two minutes behind kube-apiserver: CPU, s", s.Usage().CPUSeconds)
+		if server.Name == report.Kvorum || server.Name == report.Old {
+			s.create(light(max(time.Second, c.Period(2*time.Minute)-time.Since(began))))
+		} else {
+			// Without a JIT compiler, only the number of objects matters.
+			s.create(measure.Load{Workers: 16, Count: c.Size(10_000)})
+		}
 		servers = append(servers, s)
 	}
 	inTurns := func(turn func(apiServer)) {
