@@ -3,7 +3,7 @@ package io.kvorum.mvcc;
 /**
  * The free space on a store's volume, and how much of it must stay free.
  *
- * @param freeBytes as the file system reported them at most 100 ms ago, or 2 s ago if they are ample
+ * @param freeBytes as the file system reported them at most 100 ms ago, or 2 s if ample
  * @param workBytes reserved for the next files, a checkpoint and a rewrite
  * @param keys the live keys, for each of which a tombstone is reserved
  */
