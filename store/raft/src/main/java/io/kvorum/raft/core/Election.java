@@ -24,7 +24,7 @@ import java.util.function.BinaryOperator;
  * Requests are answered thus:
  *
  * <ol>
- *   <li>A member that heard its leader within the shortest election timeout does not answer, unless that leader asked for the election.
+ *   <li>A member that heard its leader within the shortest election timeout does not answer, unless that leader asked for the election or is the candidate.
  *   <li>A member that is writing its term or vote neither campaigns nor answers pre-votes, because its election is still under way.
  *   <li>A log that is less up to date than ours is refused. So is one that lacks one of our committed entries.
  *   <li>If we may have lost entries of the term in which that log ends, our vote is conditional, also for ourselves: it counts only if all

@@ -25,7 +25,7 @@ import java.util.function.Supplier;
  * <ol>
  *   <li>Forwarded requests and their answers (PROPOSE, READ_INDEX, READ_INDEX_RESPONSE, TRANSFER_LEADER) and the messages of {@link EntryRepair} carry term 0 and are valid in any term.
  *       Only a REPAIR_RESPONSE may name a term; see {@link Message#requesterTerm}.
- *   <li>Higher term: a request for a (pre-)vote is not even answered while a leader is heard, unless that leader asked for the election;
+ *   <li>Higher term: a request for a (pre-)vote is not even answered while a leader is heard, unless that leader asked for the election or is the candidate;
  *       pre-votes never change the term; any other message makes this member a follower of that term.
  *   <li>Lower term: a leader of old is told the present term, so that it steps down; so is a pre-candidate. The rest is ignored.
  *   <li>Same term: as the classes {@link Election}, {@link Follower}, {@link Replication}, {@link ReadRounds}, {@link Transfer} and {@link
@@ -151,7 +151,7 @@ public final class RaftCore {
   /** Returns whether the message of a higher term is to be handled. */
   private boolean adoptTerm(Message m) {
     boolean asksVote = m.type() == Message.Type.VOTE || m.type() == Message.Type.PRE_VOTE;
-    if (asksVote && !m.isTransferElection() && parts.roles.hearsLeader()) {
+    if (asksVote && !m.isTransferElection() && parts.roles.hearsLeader() && m.from() != parts.roles.leader()) {
       return false;
     }
     boolean keepsTerm = m.type() == Message.Type.PRE_VOTE || (m.type() == Message.Type.PRE_VOTE_RESPONSE && !m.isRejected());

@@ -89,6 +89,21 @@ class SlowElectionTest {
     assertThat(status(1).leader()).isIn(2L, 3L);
   }
 
+  /** The followers do not tick, as if their election timeout were much longer. */
+  @Test
+  void aLeaderThatHasSteppedDownNeedNotWaitForTheTimeoutsOfItsFollowers() {
+    pass(10, 1);
+    cluster.isolate(List.of(1L));
+    pass(20, 1);
+    assertThat(status(1).isLeader()).isFalse();
+    assertThat(status(2).leader()).isEqualTo(1);
+
+    cluster.heal();
+    pass(20, 1);
+    assertThat(status(1).isLeader()).isTrue();
+    assertThat(status(2).term()).isEqualTo(2);
+  }
+
   @Test
   void aLargeProbeAtTheStartOfTheLogIsRepeatedWithOnlyItsFirstEntry() {
     cluster.isolate(List.of(3L));
