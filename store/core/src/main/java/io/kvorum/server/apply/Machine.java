@@ -337,6 +337,7 @@ public final class Machine implements StateMachine {
     if (appliedIndex != meta.index()) {
       throw new IllegalStateException("the installed snapshot ends at index " + appliedIndex + " instead of " + meta.index());
     }
+    calls.snapshotInstalled();
     if (parts.standby().get().getSeeding()) {
       writes.publish(listeners);
       return;

@@ -15,6 +15,9 @@ public interface WaitingCalls {
   /** Called on the raft thread or the peer port when role, term or leader of this member changed. */
   default void leadershipChanged(RaftStatus status) {}
 
+  /** Called on the raft thread after a snapshot was installed. No call gets an outcome for the entries that it covers. */
+  default void snapshotInstalled() {}
+
   /** One waiting call; only the first outcome counts. Implementations never throw. */
   interface Waiting {
     /**

@@ -179,6 +179,9 @@ public final class LogProposals implements Proposals, MetricSource, AutoCloseabl
       call.givenUp(EtcdError.REQUEST_IS_TOO_LARGE);
       return;
     }
+    if (request.hasClusterMemberAttrSet()) {
+      call.repeatWith(() -> handOver(node.propose(data), call));
+    }
     handOver(route.propose(data, call), call);
   }
 

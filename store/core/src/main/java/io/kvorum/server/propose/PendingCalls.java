@@ -11,6 +11,8 @@ import io.kvorum.server.apply.WaitingCalls;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.base.Limits;
 import java.lang.System.Logger.Level;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -37,6 +39,7 @@ public final class PendingCalls implements WaitingCalls {
   private static final int ATTEMPTS_MAX = 64;
 
   private final AtomicReferenceArray<Call> slots = new AtomicReferenceArray<>(CAPACITY);
+  private final Set<Call> idempotent = ConcurrentHashMap.newKeySet();
   private final long prefix;
   private final AtomicLong counter;
   private final LongSupplier nanoTime;
@@ -104,7 +107,21 @@ public final class PendingCalls implements WaitingCalls {
 
   @Override
   public void leadershipChanged(RaftStatus status) {
+    boolean hadLeader = leadership.changes() > 0;
     leadership.changed(status, nanoTime.getAsLong());
+    if (hadLeader && status.leader() != 0) {
+      repeatIdempotentCalls();
+    }
+  }
+
+  @Override
+  public void snapshotInstalled() {
+    repeatIdempotentCalls();
+  }
+
+  /** Their entries may be lost with a leader, or be part of a snapshot. They would then wait for the whole request limit. */
+  private void repeatIdempotentCalls() {
+    idempotent.forEach(call -> call.repeat.run());
   }
 
   /** How often this member saw another leader than before. */
@@ -172,6 +189,9 @@ public final class PendingCalls implements WaitingCalls {
     /** Null while it is not known what is asked for. A sweep may read a stale null, which only leaves the call uncounted. */
     private OperationTimes.Outcomes outcomes;
 
+    /** Null unless the request may be applied twice. */
+    private volatile Runnable repeat;
+
     private Call(long id, long startNanos, Completion<?> completion) {
       this.id = id;
       this.startNanos = startNanos;
@@ -187,9 +207,18 @@ public final class PendingCalls implements WaitingCalls {
       outcomes = times.of(request);
     }
 
+    /** Marks the request as idempotent. {@code repeat} proposes it again with the same id, so the first entry that is applied completes the call. */
+    void repeatWith(Runnable repeat) {
+      this.repeat = repeat;
+      idempotent.add(this);
+    }
+
     private boolean taken(boolean applied) {
       if (!slots.compareAndSet(slot(id), this, null)) {
         return false;
+      }
+      if (repeat != null) {
+        idempotent.remove(this);
       }
       if (applied && caller.cancellationCause() != null) {
         timedOut.increment();

@@ -33,6 +33,7 @@ public final class DirectLog implements Proposals, WaitingCalls {
   public final Machine machine;
   private long nextId = 1;
   private Call waiting;
+  int installedSnapshots;
 
   public DirectLog(MvccStore store, ChangeListener... listeners) {
     this(store, new ModelLeases(), listeners);
@@ -74,6 +75,11 @@ public final class DirectLog implements Proposals, WaitingCalls {
     public void responseDropped(Status reason) {
       completion.failed(reason.asRuntimeException());
     }
+  }
+
+  @Override
+  public void snapshotInstalled() {
+    installedSnapshots++;
   }
 
   @Override

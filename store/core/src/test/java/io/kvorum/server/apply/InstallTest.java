@@ -107,6 +107,7 @@ class InstallTest {
       run(receiver, 8, 100);
       receiver.machine.install(meta, receive(ahead));
       assertThat(replaced).containsExactly(ahead.revision());
+      assertThat(receiver.installedSnapshots).as("the waiting calls are told").isEqualTo(1);
       assertThat(receiver.machine.appliedIndex()).isEqualTo(meta.index());
       assertThat(receiver.machine.state()).isEqualTo(sender.machine.state());
       assertThat(behind.revision()).isEqualTo(ahead.revision());

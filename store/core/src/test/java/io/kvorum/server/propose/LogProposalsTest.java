@@ -21,6 +21,7 @@ import io.kvorum.protocol.etcdserverpb.LeaseRevokeRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseRevokeResponse;
 import io.kvorum.protocol.etcdserverpb.PutResponse;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
+import io.kvorum.protocol.internal.ClusterMemberAttrSetRequest;
 import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.protocol.internal.MemberContext;
 import io.kvorum.raft.MembershipChange;
@@ -108,6 +109,44 @@ class LogProposalsTest {
     waiting.refused(EtcdError.NO_SPACE);
     assertThat(answer.get()).isEqualTo(PutResponse.getDefaultInstance());
     assertThat(calls.find(id)).isNull();
+  }
+
+  private Answer<PutResponse> announce() {
+    return propose(LogRequest.newBuilder().setClusterMemberAttrSet(ClusterMemberAttrSetRequest.newBuilder().setMemberId(MEMBER)));
+  }
+
+  @Test
+  void onlyAWaitingAnnouncementIsProposedAgainAfterASnapshot() {
+    propose(log(put("a", "1")));
+    Answer<PutResponse> announced = announce();
+    calls.snapshotInstalled();
+    assertThat(node.proposed).hasSize(3);
+    assertThat(proposed(2)).isEqualTo(proposed(1));
+
+    calls.find(proposed(2).getHeader().getId()).succeeded(PutResponse.getDefaultInstance());
+    assertThat(announced.isPending()).isFalse();
+    calls.snapshotInstalled();
+    assertThat(node.proposed).hasSize(3);
+  }
+
+  @Test
+  void anAnnouncementFailsAtOnceIfItsRepetitionIsRefused() {
+    Answer<PutResponse> announced = announce();
+    node.result = RaftNode.ProposeResult.REFUSED;
+    calls.snapshotInstalled();
+    assertRefused(announced, EtcdError.TOO_MANY_REQUESTS);
+  }
+
+  @Test
+  void onlyAWaitingAnnouncementIsProposedAgainToTheNextLeader() {
+    propose(log(put("a", "1")));
+    announce();
+    leader(Role.FOLLOWER, 2);
+    leader(Role.FOLLOWER, 0);
+    assertThat(node.proposed).as("the first leader gets what has waited for it").hasSize(2);
+    leader(Role.FOLLOWER, 2);
+    assertThat(node.proposed).hasSize(3);
+    assertThat(proposed(2)).isEqualTo(proposed(1));
   }
 
   @Test
