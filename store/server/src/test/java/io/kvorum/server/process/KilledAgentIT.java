@@ -12,6 +12,7 @@ import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.server.agent.DnsLookups;
 import io.kvorum.server.agent.copy.CopyRig;
 import io.kvorum.server.base.FreePorts;
+import io.kvorum.server.base.Pages;
 import io.kvorum.server.runtime.SilentProxy;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -111,15 +112,27 @@ class KilledAgentIT {
     return temp.resolve("agent").resolve(file).toFile().length();
   }
 
+  /** Counts only complete batches. A file grows before its last batch has its commit record. */
+  private double savedBytes(String state) {
+    String name = "kvorum_agent_" + state + "_saved_bytes_total ";
+    return Pages.get("http://127.0.0.1:" + port + "/metrics")
+        .lines()
+        .filter(line -> line.startsWith(name))
+        .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
+        .findFirst()
+        .orElseThrow();
+  }
+
   @Test
   void itServesTheLastSavedChanges() throws Exception {
     CopyRig.put(cluster.channel(0), "services/web/a", "{\"Addr\":\"10.0.0.1:80\"}");
+    read();
     CopyRig.await(() -> size("saved-copy") > 0 && size("saved-dns") > 0);
     String padding = " ".repeat(10_000);
     CopyRig.delete(cluster.channel(0), "services/web/a");
     CopyRig.put(cluster.channel(0), "services/web/b", "{\"Addr\":\"10.0.0.2:80\"}" + padding);
     CopyRig.put(cluster.channel(0), "app/a", padding);
-    CopyRig.await(() -> size("saved-copy") > 10_000 && size("saved-dns") > 10_000);
+    CopyRig.await(() -> savedBytes("copy") > 10_000 && savedBytes("dns") > 10_000);
     assertThat(killAndReadDuringOutage().getCount()).isEqualTo(1);
     assertThat(DnsLookups.addresses(dns, "web")).isEqualTo(List.of("10.0.0.2"));
   }
