@@ -93,11 +93,18 @@ enum Mistake {
         revert);
   }
 
-  /** There is no trial before the first member has served. */
+  /**
+   * A change that precedes the first member's service has no trial. If that member starts without
+   * it, each new learner fails with it and is replaced, and the latest may not have failed yet.
+   */
   private static boolean namesBadRevision(MistakeHistory run, String member) {
-    return run.world.cluster.known().clusterID().isEmpty()
-        ? run.reported("Ready Bootstrapping", member + ": CrashLoopBackOff")
-        : run.reported("RevisionProven", member);
+    if (run.world.cluster.known().clusterID().isEmpty()) {
+      return run.reported("Ready Bootstrapping", member + ": CrashLoopBackOff");
+    }
+    if (run.world.revisionRecord.isEmpty() && run.bootstraps()) {
+      return run.reported("Ready", "c-[0-9]+: CrashLoopBackOff");
+    }
+    return run.reported("RevisionProven", member);
   }
 
   private Made deleteSecret(MistakeHistory run, String member) {

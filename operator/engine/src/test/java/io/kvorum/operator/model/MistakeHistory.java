@@ -220,6 +220,10 @@ final class MistakeHistory {
     world.trust.ifPresent(ModelTrust::restartOperator);
   }
 
+  boolean bootstraps() {
+    return work == PlannedWork.BOOTSTRAP;
+  }
+
   boolean stopsAllMembers() {
     return work.stopsAllMembers();
   }
