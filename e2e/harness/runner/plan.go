@@ -62,7 +62,7 @@ var (
 	builtWithPlane  = []string{"package", "go-programs", "etcd", "kubernetes-programs"}
 	clusterPrograms = []requirement{curl, jq, openssl, python}
 	faultPrograms   = []requirement{root, loopDevice, gcc, ip, mkfs, nft}
-	nodePrograms    = append([]requirement{root, busybox, containerd, gcc, ip, nft, seccomp}, clusterPrograms...)
+	nodePrograms    = append([]requirement{root, busybox, containerd, gcc, ip, nft}, clusterPrograms...)
 )
 
 // newPlan lists the suites in the order in which they should start: the longest first, so that none is left running alone at the end.
@@ -233,7 +233,7 @@ func preparations(s settings) []step {
 		// This compiles without linking. It follows etcd, because two compilers at once would both compile the packages that they share.
 		{name: "go-programs", run: "GOGC=400 go list -export ./... >/dev/null && ./cluster build", after: []string{"etcd"}},
 		{name: "kubernetes-programs", run: `[ -z "${K8S_PACKAGED:-}" ] || kubernetes/k8s/packaged.sh || echo "The programs are compiled instead."; kubernetes/k8s/build.sh`,
-			needs: []string{"etcd"}, requires: []requirement{gcc}},
+			needs: []string{"etcd"}, requires: []requirement{gcc, jq, seccomp}},
 		{name: "storage-emulators", run: "tools/backup/emulators.sh build", after: []string{"s3-server"}, requires: []requirement{curl, npm, openssl, python}},
 		{name: "s3-server", run: "tools/backup/s3.sh build", after: []string{"go-programs"}},
 		{name: "older-etcd", run: `[ -x "$PEERS_BIN/3.6/common.test" ] && [ -x "$PEERS_BIN/etcdctl34" ] || harness/peers/build.sh "$PEERS_BIN" older`},

@@ -71,6 +71,15 @@ func TestASuiteThatCannotRunIsNamedUnlessItIsExcluded(t *testing.T) {
 	}
 }
 
+func TestAStepWithoutNodesRequiresWhatBuildsTheProgramsOfKubernetes(t *testing.T) {
+	for _, missing := range []requirement{jq, seccomp} {
+		lacks := selected(t, "--ci", "--steps", "chart").lacks(func(probe string) bool { return probe != missing.probe })
+		if len(lacks) != 1 {
+			t.Errorf("without %s the step lacks %s", missing.what, lacks)
+		}
+	}
+}
+
 func TestAMistypedOrEmptySelectionIsAnError(t *testing.T) {
 	p := newPlan(settings{})
 	for _, c := range [][2][]string{{{"hostil"}, nil}, {{"hostile"}, {"k9s"}}, {{"hostile"}, {""}}, {{"hostile"}, {"reliability"}}} {
