@@ -56,7 +56,9 @@ download_jdk() {
   trap - INT TERM HUP
   [ $status != 0 ] || return 0
   [ $status != 124 ] || no_jdk "the download did not finish in $jdk_seconds s. MVNW_TIMEOUT sets that limit." || return
-  no_jdk "the download failed. If you need a proxy or a mirror, set https_proxy or KVORUM_JDK_MIRROR.
+  # The log is empty if the disk or the user's quota is full.
+  echo 2>/dev/null >"$partial/probe" || no_jdk "$cache has no space. Make 500 MB free, or set XDG_CACHE_HOME to another directory." || return
+  no_jdk "the download failed. If you need a proxy or a mirror, set https_proxy or KVORUM_JDK_MIRROR. The URL was $(echo "$url" | without_login)
 $(tail -n 6 "$partial/log" | without_login)"
 }
 
@@ -66,7 +68,7 @@ unpack_jdk() {
   tar -xz --no-same-owner --strip-components=1 -C "$partial/jdk" -f - <"$partial/archive" &&
     "$partial/jdk/bin/javac" -version >/dev/null &&
     find "$partial/jdk" ! -type l -exec sync {} + && mv -T "$partial/jdk" "$jdk" ||
-    no_jdk "it cannot be unpacked and run in $jdk. Delete that directory if it exists, or set XDG_CACHE_HOME to one with 500 MB free."
+    no_jdk "it cannot be unpacked and run in $jdk. Set XDG_CACHE_HOME to a directory with 500 MB free, on a mount without noexec."
 }
 
 install_jdk_locked() {
@@ -90,7 +92,13 @@ provide_jdk() { # Maven's arguments; sets jdk
   case ${XDG_CACHE_HOME:-} in /*) cache=$XDG_CACHE_HOME/kvorum ;; *) cache=$HOME/.cache/kvorum ;; esac
   jdk_version=$(pinned jdk version) jdk_build=$(pinned jdk build)
   jdk=$cache/temurin-${jdk_version}_$jdk_build-$jdk_arch
-  [ ! -x "$jdk/bin/javac" ] || return 0
+  if [ -e "$jdk" ]; then
+    # A cleaner of caches may have taken some files. A running cluster may use the others, so the user deletes them.
+    [ -x "$jdk/bin/java" ] && "$jdk/bin/javac" -version >/dev/null 2>&1 ||
+      no_jdk "the earlier download in $jdk does not run. Delete that directory, and repeat the command."
+    return
+  fi
+  case $jdk_seconds in *[!0-9]*) no_jdk "MVNW_TIMEOUT is not a number of seconds." || return ;; esac
   case ${KVORUM_JDK_DOWNLOAD:-true} in true | 1) ;; *) no_jdk "KVORUM_JDK_DOWNLOAD is $KVORUM_JDK_DOWNLOAD." || return ;; esac
   case " ${MAVEN_ARGS:-} $* " in *' -o '* | *' --offline '*) no_jdk "Maven is offline." || return ;; esac
   for program in find flock gzip sha256sum tar timeout; do

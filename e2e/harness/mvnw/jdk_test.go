@@ -37,6 +37,7 @@ type bareTree struct {
 func newBareTree(t *testing.T, downloader string) *bareTree {
 	b := &bareTree{tree: newTree(t), resume: make(chan struct{})}
 	b.write("jdk/bin/javac", "#!/bin/sh\necho javac 999\n")
+	b.write("jdk/bin/java", "#!/bin/sh\n")
 	jdk, err := exec.Command("tar", "-C", b.root, "-cz", "jdk").Output()
 	must(t, err)
 	b.mirror = httptest.NewServer(b.serving(jdk))
@@ -168,6 +169,26 @@ func TestAFailedJDKDownloadInstallsNothing(t *testing.T) {
 	})
 }
 
+func TestAFailedJDKDownloadNamesItsCause(t *testing.T) {
+	b := newBareTree(t, "curl")
+	// With this limit, each write to a file fails, as on a full disk.
+	b.advises("has no space", "sh", "-c", `said=$(trap '' XFSZ; ulimit -f 0; ./mvnw 2>&1) || { echo "$said" >&2; exit 1; }`)
+	b.env = append(b.env, "KVORUM_JDK_MIRROR="+b.mirror.URL+"/wrong")
+	b.advises(b.mirror.URL+"/wrong"+jdkPath, "./mvnw")
+	b.env = append(b.env, "MVNW_TIMEOUT=soon")
+	b.advises("MVNW_TIMEOUT is not a number", "./mvnw")
+}
+
+func TestADamagedJDKIsNamedWithoutAnotherDownload(t *testing.T) {
+	for _, lost := range []string{"java", "javac"} {
+		b := newBareTree(t, "curl")
+		b.expect(built, 1, "./kvorum", "up")
+		b.remove(jdkCache + jdkName + "/bin/" + lost)
+		b.advises(jdkName+" does not run. Delete that directory", "./mvnw")
+		b.holds(1, jdkName)
+	}
+}
+
 func TestAStalledJDKDownloadTimesOut(t *testing.T) {
 	b := newBareTree(t, "curl")
 	b.stall.Store(true)
@@ -222,6 +243,8 @@ func TestTheJDKComesBackAfterTheCacheWasDeleted(t *testing.T) {
 		b.write(build+record, b.path(jdkCache+jdkName))
 	}
 	b.expect(built, 0, "./kvorum", "up")
+	b.remove(jdkCache + jdkName + "/bin/java")
+	b.advises("Delete that directory", "./kvorum", "up")
 	must(t, os.RemoveAll(b.path(jdkCache)))
 	b.expect(built, 1, "./kvorum", "up")
 	b.holds(2, jdkName)
