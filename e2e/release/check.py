@@ -241,13 +241,9 @@ def native_archive(place: Place) -> str:
 def first_minute(place: Place) -> str:
     """With the unpacked archive alone: a cluster, a put, a watch and both consoles."""
     folder = place.folder("first-minute")
-    environment = place.environment()
-    environment["PATH"] = f"{place.work}/archive/kvorum-{place.version}/bin:{environment['PATH']}"
-    expect(call("kvorum", "--version", env=environment), f"Kvorum Version: {place.version}\n", "its version")
     begin = time.monotonic()
-    with printing(["kvorum", "up", "--members=1", f"--base-port={low_port()}"], environment, folder / "up.log", "kvorum watch hello") as printed:
-        environment["ETCDCTL_ENDPOINTS"] = printed.split("ETCDCTL_ENDPOINTS=")[1].split()[0]
-        environment["ETCDCTL_DIAL_TIMEOUT"] = environment["ETCDCTL_COMMAND_TIMEOUT"] = "60s"
+    with cluster_of_archive(place, folder, 1) as (environment, printed):
+        expect(call("kvorum", "--version", env=environment), f"Kvorum Version: {place.version}\n", "its version")
         expect(call("kvorum", "put", "hello", "world", env=environment), "OK", "put")
         with printing(["kvorum", "watch", "hello", "--rev=1"], environment, folder / "watch.log", "PUT\nhello\nworld\n"):
             expect(console_clusters(printed), '"phase":"Running"', "the console of kvorum up")
@@ -257,11 +253,44 @@ def first_minute(place: Place) -> str:
     return f"a cluster, a put, a watch and the console after {seconds:.1f} s"
 
 
+def backup_and_undo(place: Place) -> str:
+    """With the unpacked archive alone: three members, a backup, and the undo of a write whose history is compacted."""
+    folder = place.folder("undo")
+    with cluster_of_archive(place, folder, 3) as (environment, _):
+
+        def kvorum(*words: object) -> str:
+            return call("kvorum", *words, cwd=folder, env=environment)
+
+        def put(value: str) -> int:
+            return int(json.loads(kvorum("put", "config/a", value, "--write-out=json"))["header"]["revision"])
+
+        good, backups = put("good"), folder / "backups"
+        kvorum("backup", f"--endpoints={environment['ETCDCTL_ENDPOINTS']}", f"--destination={backups}", "--id=first")
+        kvorum("verify", f"--destination={backups}", "--id=first")
+        call(place.etcdctl, "compact", put("bad"), env=environment)
+        preview = kvorum("undo", "config/", "--prefix", f"--rev={good}", f"--from-backup={backups}")
+        expect(kvorum("get", "config/a"), "config/a\nbad\n", "the key after the preview")
+        kvorum(*shlex.split(preview.splitlines()[-1])[1:])
+        expect(kvorum("get", "config/a"), "config/a\ngood\n", "the key after the undo")
+    return "three members, a verified backup, and an undo from it"
+
+
+@contextmanager
+def cluster_of_archive(place: Place, folder: Path, members: int) -> Iterator[tuple[dict[str, str], str]]:
+    """Runs the archive's kvorum up, and yields the environment of its clients and its output."""
+    environment = place.environment()
+    environment["PATH"] = f"{place.work}/archive/kvorum-{place.version}/bin:{environment['PATH']}"
+    with printing(["kvorum", "up", f"--members={members}", f"--base-port={low_port()}"], environment, folder / "up.log", "kvorum watch hello") as printed:
+        environment["ETCDCTL_ENDPOINTS"] = printed.split("ETCDCTL_ENDPOINTS=")[1].split()[0]
+        environment["ETCDCTL_DIAL_TIMEOUT"] = environment["ETCDCTL_COMMAND_TIMEOUT"] = "60s"
+        yield environment, printed
+
+
 def low_port() -> int:
-    """A base port for kvorum up, which takes none above 15433. The next three ports are free too."""
-    for base in range(14400, 15000, 10):
+    """A base port for kvorum up. The ports of its first three members are free, and below those that Linux gives to connections."""
+    for base in range(2500, 2760, 10):
         try:
-            for port in range(base, base + 4):
+            for port in (base + member + offset for member in (0, 20000, 30000) for offset in range(4)):
                 socket.create_server(("127.0.0.1", port)).close()
         except OSError:
             continue
@@ -672,7 +701,7 @@ def main() -> int:
         if not version:
             parser.error(f"{given.release} has no release notes that say its version")
         place = Place(release, version[1], work, given.etcdctl.resolve(), given.helm, given.install_into)
-        steps = [checksums, archive, native_archive, first_minute, package, plugin, chart, store_chart, bundle, discovery]
+        steps = [checksums, archive, native_archive, first_minute, backup_and_undo, package, plugin, chart, store_chart, bundle, discovery]
         if not given.quick:
             steps += [notes, images, image, emulated, installed]
         results = [run(step.__name__, lambda step=step: step(place), given.allow_skip) for step in steps]  # type: ignore[misc]
