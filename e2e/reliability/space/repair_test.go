@@ -71,27 +71,36 @@ func TestAMemberKeepsItsDamagedDatabaseIfAnotherWouldNotFitInItsPlace(t *testing
 	r.awaitRecovery(damaged)
 }
 
-// writeToActiveSegment writes again if a checkpoint has just sealed the segment.
-func (r *rig) writeToActiveSegment(m *local.Member) {
-	r.await("the active segment holds a write", func() bool {
+// loseActiveSegment writes a key, and calls lose with the active segment that holds it.
+// It writes again if a checkpoint has sealed and renamed that file before lose reaches it.
+func (r *rig) loseActiveSegment(m *local.Member, lose func(file string) error) {
+	r.await("an active segment that holds a write is lost", func() bool {
 		r.mustWrite(load{prefix: "unsealed/", valueBytes: 100, perTxn: 1, clients: 1}, 1)
 		r.awaitSameData(m)
 		return slices.ContainsFunc(r.storeFiles(m, "active-*"), func(file string) bool {
 			content, err := os.ReadFile(file)
-			return err == nil && strings.Contains(string(content), "unsealed/")
+			return err == nil && strings.Contains(string(content), "unsealed/") && lose(file) == nil
 		})
 	})
 }
 
 func TestARunningMemberSurvivesTheLossOfTheFilesThatItIsWriting(t *testing.T) {
 	r, _, _, damaged := startLedByFirst(t, 256)
-	deleteActive := func() { r.deleteFromStore(damaged, "active-*") }
-	loseDirectory := func() {
-		r.must(os.Rename(filepath.Join(damaged.Dir, "member/store"), damaged.Dir+".lost"), "move the store away")
+	deleteActive := func(holder string) error {
+		files := r.storeFiles(damaged, "active-*")
+		if err := os.Remove(holder); err != nil {
+			return err
+		}
+		for _, file := range files {
+			if err := os.Remove(file); !os.IsNotExist(err) {
+				r.must(err, "delete")
+			}
+		}
+		return nil
 	}
-	for i, lose := range []func(){deleteActive, deleteActive, loseDirectory} {
-		r.writeToActiveSegment(damaged)
-		lose()
+	loseDirectory := func(holder string) error { return os.Rename(filepath.Dir(holder), damaged.Dir+".lost") }
+	for i, lose := range []func(string) error{deleteActive, deleteActive, loseDirectory} {
+		r.loseActiveSegment(damaged, lose)
 		r.mustWrite(load{prefix: "medium/", valueBytes: 100_000, perTxn: 5, clients: 1}, 100)
 		r.awaitLogged(damaged, "ready to serve client requests", i+2)
 		r.awaitRecovery(damaged)
