@@ -72,7 +72,7 @@ jobs:
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 20
+    timeout-minutes: 40
     container:
       image: debian:12-slim
       options: --init
@@ -85,6 +85,9 @@ jobs:
           runuser --user contributor -- ./kvorum up >up.log &
           until grep -s 'put hello' up.log; do kill -0 $!; sleep 1; done
           runuser --user contributor -- ./kvorum put hello world
+          kill $!
+          wait
+      - run: runuser --user contributor -- ./mvnw test
 
   # The image has no Maven and the job no cache, so mvnw has to download everything, as on a contributor's first day.
   only-a-jdk:
