@@ -20,7 +20,7 @@ func changeCAInterrupted(w *world) error {
 	}
 	return t.withoutLockout(2,
 		t.giveSecret(ellipticKey),
-		t.use(secretSource), t.reports("CertificatesValid", "step 2 of 3"), t.clientsSee("given"),
+		t.use(secretSource), t.hasReissued, t.settlesOn("given", 2),
 		t.withoutANode(
 			t.use(managedSource), t.killOperator, t.reports("CertificatesValid", "waits for "+t.name+"-"), t.agentWrites,
 			t.giveSecret("rsa:2048"), t.use(secretSource), t.reports("CertificatesValid", "step 1 of 3"),
@@ -30,6 +30,17 @@ func changeCAInterrupted(w *world) error {
 		t.becomes(`{"replicas": 3}`),
 		t.agentWrites, t.startAgent, t.agentWrites,
 	)
+}
+
+// hasReissued awaits the Event of the second step. That step has no overlap if no CA is dropped, so a poll can miss its condition.
+func (t trustCluster) hasReissued() error {
+	return await("an Event reports step 2 of 3", 3*time.Minute, func() error {
+		messages, err := t.ctl("-n", t.namespace, "get", "events", "--field-selector=reason=CertificatesRotating", "-o", "jsonpath={.items[*].message}")
+		if !strings.Contains(messages, "step 2 of 3") {
+			return errors.Join(err, fmt.Errorf("the Events say %q", messages))
+		}
+		return nil
+	})
 }
 
 // mtlsWithASecret covers the certificates of users that the operator's own never resemble: their common name is not root,
