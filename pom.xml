@@ -109,7 +109,7 @@
     <chronicle-map.version>2026.1</chronicle-map.version>
     <!-- Some later versions call zstd through java.lang.foreign, which would need metadata for the native executable. -->
     <zstd-jni.version>1.5.7-15</zstd-jni.version>
-    <!-- The native executable substitutes private methods of it, so run the static analysis and test an executable after an update. -->
+    <!-- The native executable substitutes private methods of it, so run the static analysis and test an executable after an update. SharedLibrary has its checksums. -->
     <corretto.version>2.5.0</corretto.version>
     <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.5.1</archunit.version>

@@ -25,16 +25,17 @@ public final class CorrettoLibrary {
     private static Optional<Provider> load() {
       // The executable has no copy that it could unpack, and a container may have no place for one.
       System.setProperty("com.amazon.corretto.crypto.provider.useExternalLib", "true");
-      if (SharedLibrary.isComplete(Path.of(System.getProperty("java.library.path"), FILE))
+      Path file = Path.of(System.getProperty("java.library.path"), FILE);
+      if (SharedLibrary.isIntact(file)
           && AmazonCorrettoCryptoProvider.INSTANCE.getLoadingError() == null) {
         return Optional.of(AmazonCorrettoCryptoProvider.INSTANCE);
       }
       Log.of(CorrettoLibrary.class)
           .info(
-              "TLS handshakes and hashes are slower, because a library is missing or damaged; put"
-                  + " the release's directory lib beside the executable's directory bin",
+              "TLS handshakes and hashes are slower, because a library is missing or damaged; copy"
+                  + " it from the same release to this path, and restart",
               "library",
-              FILE);
+              file.toString());
       return Optional.empty();
     }
   }
