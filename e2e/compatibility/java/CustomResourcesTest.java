@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -94,7 +95,9 @@ class CustomResourcesTest {
                     return false;
                   }
                 });
-    assertEquals(JSON.readTree(stored), JSON.readTree(onlyProperties.writeValueAsBytes(read)));
+    assertEquals(
+        withQuotaInBytes(new String(stored, UTF_8)),
+        JSON.readTree(onlyProperties.writeValueAsBytes(read)));
   }
 
   @ParameterizedTest
@@ -157,9 +160,20 @@ class CustomResourcesTest {
     client.resource((HasMetadata) ((Builder<?>) ((Editable<?>) read).edit()).build()).update();
     client.resource(read).updateStatus();
 
-    JsonNode expected = JSON.readTree(json);
+    JsonNode expected = withQuotaInBytes(json);
     assertEquals(List.of(expected, expected, expected), written);
     return read;
+  }
+
+  /** The library has published quotaBytes as a Long, so it writes the same size as a number. */
+  private static JsonNode withQuotaInBytes(String json) throws IOException {
+    return JSON.readTree(
+        Pattern.compile("(?<=\"quotaBytes\":)\"(\\d+)(Mi)?\"")
+            .matcher(json)
+            .replaceAll(
+                size ->
+                    Long.toString(
+                        Long.parseLong(size.group(1)) << (size.group(2) == null ? 0 : 20))));
   }
 
   /**
