@@ -34,7 +34,7 @@ func (d deployed) failPoint(value string) error {
 				continue
 			}
 			if _, command, found := strings.Cut(c.text("message"), forceHint); found && c.text("reason") == "NotTried" {
-				_, err = d.ctl(strings.Fields(command)...)
+				_, err = d.plugin(strings.Fields(command)...)
 			}
 			return errors.Join(err, errors.New(c.text("message")))
 		}
