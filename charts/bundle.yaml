@@ -41,7 +41,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   maxUnavailable: 1
@@ -60,7 +60,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: kubectl
 ---
 # Source: kvorum/templates/aggregated-roles.yaml
@@ -71,7 +71,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: kubectl
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
@@ -94,7 +94,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: kubectl
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
@@ -112,7 +112,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [""]
@@ -137,7 +137,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [kvorum.io]
@@ -228,7 +228,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [admissionregistration.k8s.io]
@@ -244,7 +244,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -263,7 +263,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -282,7 +282,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -303,7 +303,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [coordination.k8s.io]
@@ -321,7 +321,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [coordination.k8s.io]
@@ -338,7 +338,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [""]
@@ -361,7 +361,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -381,7 +381,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -401,7 +401,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -421,7 +421,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   selector:
@@ -444,7 +444,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   replicas: 2
@@ -457,7 +457,7 @@ spec:
       labels:
         app.kubernetes.io/name: kvorum-operator
         app.kubernetes.io/instance: "kvorum"
-        app.kubernetes.io/version: "0.7.0"
+        app.kubernetes.io/version: "0.8.0"
         app.kubernetes.io/managed-by: kubectl
     spec:
       serviceAccountName: "kvorum-operator"
@@ -468,7 +468,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: operator
-        image: "kvorum/kvorum-operator:0.7.0"
+        image: "kvorum/kvorum-operator:0.8.0"
         imagePullPolicy: IfNotPresent
         env:
         - name: POD_NAME
@@ -573,7 +573,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: kubectl
   annotations:
     # Otherwise AKS changes the namespaceSelector, and the next upgrade conflicts with that.
@@ -652,7 +652,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   # With Fail, no namespace could be deleted while the CRD is not installed.
@@ -726,7 +726,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   policyName: "kvorum-operator-kvorum-system-deletion-protection"

@@ -9,7 +9,7 @@ spec:
   project: default
   source:
     repoURL: https://git.example/kvorum.git
-    targetRevision: 0.7.0
+    targetRevision: 0.8.0
     path: charts/kvorum
     helm:
       valuesObject:

@@ -10,9 +10,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
@@ -30,9 +30,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 ---
 # Source: kvorum/templates/aggregated-roles.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -42,9 +42,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
 rules:
@@ -66,9 +66,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
 - apiGroups: [kvorum.io]
@@ -85,9 +85,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 rules:
 - apiGroups: [""]
   resources: [nodes]
@@ -111,9 +111,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters]
@@ -203,9 +203,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 rules:
 - apiGroups: [admissionregistration.k8s.io]
   resources: [mutatingwebhookconfigurations]
@@ -220,9 +220,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -240,9 +240,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -260,9 +260,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -282,9 +282,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 rules:
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
@@ -301,9 +301,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 rules:
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
@@ -319,9 +319,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 rules:
 - apiGroups: [""]
   resources: [secrets]
@@ -343,9 +343,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -364,9 +364,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -385,9 +385,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -406,9 +406,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 spec:
   selector:
     app.kubernetes.io/name: kvorum-operator
@@ -430,9 +430,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 spec:
   replicas: 2
   selector:
@@ -444,9 +444,9 @@ spec:
       labels:
         app.kubernetes.io/name: kvorum-operator
         app.kubernetes.io/instance: "kvorum"
-        app.kubernetes.io/version: "0.7.0"
+        app.kubernetes.io/version: "0.8.0"
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: "kvorum-0.7.0"
+        helm.sh/chart: "kvorum-0.8.0"
     spec:
       serviceAccountName: "kvorum-operator"
       enableServiceLinks: false
@@ -456,7 +456,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: operator
-        image: "kvorum/kvorum-operator:0.7.0"
+        image: "kvorum/kvorum-operator:0.8.0"
         imagePullPolicy: IfNotPresent
         env:
         - name: POD_NAME
@@ -561,9 +561,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
   annotations:
     # Otherwise AKS changes the namespaceSelector, and the next upgrade conflicts with that.
     admissions.enforcer/disabled: "true"
@@ -641,9 +641,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 spec:
   # With Fail, no namespace could be deleted while the CRD is not installed.
   failurePolicy: Ignore
@@ -716,9 +716,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 spec:
   policyName: "kvorum-operator-kvorum-system-deletion-protection"
   validationActions: [Deny]
@@ -736,9 +736,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator-test
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -754,7 +754,7 @@ spec:
     kubernetes.io/arch: amd64
   containers:
   - name: check
-    image: "kvorum/kvorum-operator:0.7.0"
+    image: "kvorum/kvorum-operator:0.8.0"
     imagePullPolicy: IfNotPresent
     args: [check, "http://kvorum-operator.kvorum-system.svc:8080/q/health/ready"]
     resources:

@@ -12,9 +12,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
@@ -34,9 +34,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
   annotations:
     a: b
 ---
@@ -51,9 +51,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 rules:
 - apiGroups: [authentication.k8s.io]
   resources: [tokenreviews]
@@ -73,9 +73,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters, kvorummembers, kvorumoperations, kvorumbackups, kvorumbackupschedules]
@@ -95,9 +95,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters/keys]
@@ -114,9 +114,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters/login]
@@ -133,9 +133,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters/keys]
@@ -156,9 +156,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 rules:
 - apiGroups: [""]
   resources: [nodes]
@@ -181,9 +181,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 rules:
 - apiGroups: [admissionregistration.k8s.io]
   resources: [mutatingwebhookconfigurations]
@@ -200,9 +200,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -222,9 +222,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -244,9 +244,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -268,9 +268,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 rules:
 - apiGroups: [""]
   resources: [secrets]
@@ -292,9 +292,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 rules:
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
@@ -312,9 +312,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters]
@@ -403,9 +403,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters]
@@ -495,9 +495,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 rules:
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
@@ -515,9 +515,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 rules:
 - apiGroups: [""]
   resources: [secrets]
@@ -541,9 +541,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -564,9 +564,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -587,9 +587,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -610,9 +610,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -633,9 +633,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -656,9 +656,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -679,9 +679,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 spec:
   selector:
     app.kubernetes.io/name: kvorum-operator
@@ -708,9 +708,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 spec:
   replicas: 2
   selector:
@@ -724,9 +724,9 @@ spec:
         team: platform
         app.kubernetes.io/name: kvorum-operator
         app.kubernetes.io/instance: "kvorum"
-        app.kubernetes.io/version: "0.7.0"
+        app.kubernetes.io/version: "0.8.0"
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: "kvorum-0.7.0"
+        helm.sh/chart: "kvorum-0.8.0"
       annotations:
         note: hello
     spec:
@@ -890,9 +890,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
   annotations:
     # Otherwise AKS changes the namespaceSelector, and the next upgrade conflicts with that.
     admissions.enforcer/disabled: "true"
@@ -982,9 +982,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 spec:
   groups:
   - name: "kvorum-operator"
@@ -1084,9 +1084,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 spec:
   selector:
     matchLabels:
@@ -1110,9 +1110,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 spec:
   # With Fail, no namespace could be deleted while the CRD is not installed.
   failurePolicy: Ignore
@@ -1187,9 +1187,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
 spec:
   policyName: "kvorum-operator-kvorum-system-deletion-protection"
   validationActions: [Deny]
@@ -1217,9 +1217,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator-test
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.7.0"
+    helm.sh/chart: "kvorum-0.8.0"
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded

@@ -5,7 +5,7 @@
   <artifactId>grpc-example</artifactId>
   <version>1</version>
   <properties>
-    <kvorum.version>0.7.0</kvorum.version>
+    <kvorum.version>0.8.0</kvorum.version>
     <kvorum.repository>file:///opt/kvorum/maven</kvorum.repository>
     <grpc.version>1.85.1</grpc.version>
     <protobuf.version>3.25.9</protobuf.version>

@@ -5,7 +5,7 @@
   <artifactId>quarkus-example</artifactId>
   <version>1</version>
   <properties>
-    <kvorum.version>0.7.0</kvorum.version>
+    <kvorum.version>0.8.0</kvorum.version>
     <kvorum.repository>file:///opt/kvorum/maven</kvorum.repository>
     <quarkus.version>3.27.1</quarkus.version>
     <maven.compiler.release>17</maven.compiler.release>

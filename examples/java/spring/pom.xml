@@ -5,7 +5,7 @@
   <artifactId>spring-example</artifactId>
   <version>1</version>
   <properties>
-    <kvorum.version>0.7.0</kvorum.version>
+    <kvorum.version>0.8.0</kvorum.version>
     <kvorum.repository>file:///opt/kvorum/maven</kvorum.repository>
     <spring-boot.version>4.0.1</spring-boot.version>
     <spring-cloud.version>2025.1.0</spring-cloud.version>
