@@ -35,7 +35,9 @@ class ReleaseUpgradeTest {
     "0.5.0, 0.6.0",
     "0.6.0, 0.5.0",
     "0.6.0, 0.7.0",
-    "0.7.0, 0.6.0"
+    "0.7.0, 0.6.0",
+    "0.7.0, 0.8.0",
+    "0.8.0, 0.7.0"
   })
   void membersJobsAndAgentsGetTheNewImage(String from, String to) {
     Scene scene = scene(from, from, to);
@@ -55,6 +57,8 @@ class ReleaseUpgradeTest {
     "0.4.0, 0.6.0",
     "0.5.0, 0.7.0",
     "0.7.0, 0.5.0",
+    "0.6.0, 0.8.0",
+    "0.8.0, 0.6.0",
     "0.4.0, 0.0.1",
     "1.1.0, 1.4.0"
   })
