@@ -16,7 +16,7 @@ func estimates() map[string]int {
 		// Java tests and linters.
 		"mvnw-test": 660, "java-simulations": 150, "java-exhaustive": 1000,
 		"java-integration": 290, "java-store-processes": 240, "java-operator-processes": 380, "apiserver": 280,
-		"lint-java": 90, "lint-go": 100, "lint-js": 10, "lint-scripts": 20, "lint-prose": 20, "harness": 45, "chart": 10,
+		"lint-java": 90, "lint-go": 100, "lint-js": 10, "lint-scripts": 20, "lint-prose": 20, "harness": 45, "chart": 10, "model": 60,
 		// Compatibility.
 		"clientv3": 40, "gateway": 20, "etcdctl": 20, "commands": 30, "differential-1": 30, "differential-3": 30, "etcd-tests": 410,
 		"startup": 120, "startup-all": 480, "migration": 65, "conversion": 40, "standby": 85,

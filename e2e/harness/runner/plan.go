@@ -178,6 +178,9 @@ func newPlan(s settings) plan {
 			// Without micromamba Vale is compiled, and it has parts in C.
 			{name: "lint-prose", run: "../checks/prose.sh && python3 -B ../checks/prose/lint_test.py", requires: []requirement{gcc, python}},
 		}},
+		{"model", unit, "the model of voting and repair keeps its guarantees, and breaks one without each rule", []step{
+			{name: "model", run: "../store/raft/model/check.sh", requires: []requirement{gcc, program("spin", "spin")}, cores: 1},
+		}},
 		{"harness", unit, "the test tools and mvnw pass their own tests", []step{
 			{name: "harness", run: goTest + "./harness/runner ./kubernetes/operator/... ./reliability/histories/... ./reliability/disasters/ledger ./bench/... ./harness/local ./harness/mvnw\n" +
 				goTest + `./harness/local/command -server "$PEERS_BIN/etcd"` + "\n" +
