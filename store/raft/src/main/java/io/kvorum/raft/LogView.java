@@ -32,9 +32,14 @@ public interface LogView {
   /** As {@link #entries}, but returns an empty list if the first entry would have to be read from the disk. */
   List<Entry> entriesInMemory(long from, long to, long maxBytes);
 
-  /** The term of which acknowledged entries beyond {@link #lastIndex} may have been lost without a trace, or 0. */
+  /** The highest term of which acknowledged entries beyond {@link #lastIndex} may have been lost without a trace, or 0. The member's own term is higher. */
   default long lostTerm() {
     return 0;
+  }
+
+  /** The newest entry that the member's files know to be committed, if the log has lost it. */
+  default EntryId lostCommit() {
+    return EntryId.NONE;
   }
 
   /** The content of a stored entry is lost. Its term is still known. */

@@ -14,9 +14,9 @@ import java.util.List;
  *     term at {@code index}, or 0 from a release before 0.7.0, and in a rejection term of the hint; READ_INDEX: the sender's term, or 0 from a release that does not send it; HEARTBEAT: term at {@code commit}, or 0 if unknown;
  *     READ_INDEX_RESPONSE: term at {@code index}, or 0 if unknown
  * @param index APPEND: index before the first entry; APPEND_RESPONSE: last index now matched, or the rejected index; votes: candidate's last index; READ_INDEX_RESPONSE: the read index
- * @param commit sender's commit index; for a REPAIR_REQUEST, see {@link #requesterTerm}
+ * @param commit sender's commit index, which in the answer to a vote may lie beyond the sender's log; see also {@link #candidateCommit} and {@link #requesterTerm}
  * @param wireFlag only for copying a message; see {@link #isRejected}, {@link #isSenderSlow} and {@link #isBeyondLeadersLog}
- * @param wireHint only for copying a message; see {@link #lastWantedIndex}, {@link #rejectHint}, {@link #isConditionalVote} and {@link #senderSnapshotIndex}
+ * @param wireHint only for copying a message; see {@link #candidateCommit}, {@link #lastWantedIndex}, {@link #rejectHint}, {@link #isConditionalVote} and {@link #senderSnapshotIndex}
  * @param wireContext only for copying a message; see {@link #readId}, {@link #isTransferElection}, {@link #transferee}, {@link #wantsSnapshot} and {@link #termAtRequestedIndex}
  * @param entries APPEND: the entries; PROPOSE: forwarded proposals (term and index 0)
  * @param snapshot SNAPSHOT and REPAIR_SNAPSHOT: what is being installed, else null
@@ -141,6 +141,16 @@ public record Message(
 
   public Message withoutEntries() {
     return new Message(type, from, to, term, logTerm, index, commit, wireFlag, wireHint, wireContext, List.of(), snapshot);
+  }
+
+  /** The newest entry that the sender of a PRE_VOTE knows to be committed. Releases before 0.8.0 name none. */
+  public EntryId candidateCommit() {
+    require(type == Type.PRE_VOTE);
+    return new EntryId(commit, wireHint);
+  }
+
+  public Message withCandidateCommit(EntryId entry) {
+    return new Message(type, from, to, term, logTerm, index, entry.index(), wireFlag, entry.term(), wireContext, entries, snapshot);
   }
 
   /** Whether this refusal of a vote or pre-vote counts as a grant if no voter refuses otherwise. */

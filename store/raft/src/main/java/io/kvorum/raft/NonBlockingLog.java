@@ -142,4 +142,9 @@ public final class NonBlockingLog implements LogView {
   public long lostTerm() {
     return stored.lostTerm();
   }
+
+  @Override
+  public EntryId lostCommit() {
+    return stored.lostCommit();
+  }
 }

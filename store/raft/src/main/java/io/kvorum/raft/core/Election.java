@@ -1,7 +1,10 @@
 package io.kvorum.raft.core;
 
+import io.kvorum.raft.EntryId;
 import io.kvorum.raft.Message;
 import io.kvorum.raft.Role;
+import io.kvorum.raft.core.VoteCount.Answer;
+import io.kvorum.raft.core.VoteCount.Outcome;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BinaryOperator;
@@ -10,7 +13,7 @@ import java.util.function.BinaryOperator;
  * Elections with a pre-vote (paper, 5.2; thesis, 9.6).
  *
  * <ol>
- *   <li>A voter that heard no leader for its election timeout, or whose leader's connection closed, asks all voters whether they would vote
+ *   <li>A voter that heard no leader for its election timeout, or whose leader's connection closed, asks the members of its {@link VoteCount} whether they would vote
  *       for it in the next term. Nobody's term changes. Refused: learners, members outside the membership, members that install a snapshot
  *       or have a committed membership change to apply, and members whose WAL has stalled or misses entries. A member whose state machine has stalled waits
  *       for one more election timeout, and so does one without disk space.
@@ -18,7 +21,9 @@ import java.util.function.BinaryOperator;
  *   <li>A majority voted, and its own vote is durable: it leads. Votes count until the term ends or has a leader, however late they come.
  *   <li>A majority refused: it follows again and waits for another timeout.
  *   <li>After a restart, the members may run on volume snapshots of different moments. Until it has had a leader, a pre-candidate therefore waits a third of
- *       an election timeout for the remaining voters. It gives way to one whose committed entries reach beyond its own log, at most {@value #CONCESSIONS_MAX} times.
+ *       an election timeout for the remaining voters.
+ *   <li>A member that knows of a committed entry beyond its log, from its files or from a response, cannot win until a leader has come. It goes on asking,
+ *       because its requests name that entry, and a learner that has it may learn from them that it has been promoted.
  * </ol>
  *
  * Requests are answered thus:
@@ -26,11 +31,11 @@ import java.util.function.BinaryOperator;
  * <ol>
  *   <li>A member that heard its leader within the shortest election timeout does not answer, unless that leader asked for the election or is the candidate.
  *   <li>A member that is writing its term or vote neither campaigns nor answers pre-votes, because its election is still under way.
- *   <li>A log that is less up to date than ours is refused. So is one that lacks one of our committed entries.
- *   <li>If we may have lost entries of the term in which that log ends, our vote is conditional, also for ourselves: it counts only if all
- *       voters choose the candidate, because none of them has a later entry then. Releases before 0.7.0 read it as a refusal.
+ *   <li>A log that is less up to date than ours is refused. So is one that lacks an entry that we know to be committed.
+ *   <li>If we may have lost acknowledged entries, our vote is conditional until we have caught up with a leader, also for ourselves.
+ *       Releases before 0.7.0 read it as a refusal.
  *   <li>One vote in a term; none once a leader of the term is known. Pre-votes are not recorded.
- *   <li>Each answer names the answering member's commit index and the term there. A candidate whose log has that entry takes the index
+ *   <li>Each answer names the newest entry that the answering member knows to be committed. A candidate whose log has that entry takes the index
  *       over, so that a member that must apply a membership change before it can win learns that it is committed, even from those who are
  *       removed by it. A candidate whose log lacks that entry does not count the vote.
  *   <li>Two pre-candidates with equal logs would split the votes that follow, so the one with the lower id is refused. A pre-candidate that
@@ -38,59 +43,73 @@ import java.util.function.BinaryOperator;
  * </ol>
  */
 final class Election {
-  /** In ascending order. */
-  private enum Answer {
-    REFUSED,
-    CONDITIONAL,
-    GRANTED
-  }
-
-  /** The voter that is ahead may be unable to win. */
-  private static final int CONCESSIONS_MAX = 5;
-
   private final Parts parts;
   private final Map<Long, Answer> preVotes = new HashMap<>();
   /** Empty unless this member has campaigned in this term since its start, and can still win. */
   private final Map<Long, Answer> votes = new HashMap<>();
   /** The leader wants this member to lead. */
   private boolean summoned;
-  /** How often this member still gives way to a voter that is ahead. It is 0 once there has been a leader. */
-  private int concessionsLeft;
+  /** This member has restarted, and has had no leader since. */
+  private boolean awaitsAllVoters;
+  /** The newest committed entry that a response has named since there was a leader. */
+  private EntryId reportedCommit = EntryId.NONE;
 
   Election(Parts parts) {
     this.parts = parts;
   }
 
   /** Lets the voter with the latest committed entries win the first election after a restart. */
-  void preferLatestVoter() {
-    concessionsLeft = parts.log.commit() > 0 ? CONCESSIONS_MAX : 0;
+  void awaitAllVoters() {
+    awaitsAllVoters = parts.log.commit() > 0;
+  }
+
+  /** The newest committed entry that this member knows of, if its log ends before it. */
+  EntryId missingCommit() {
+    return parts.log.lostCommit().max(reportedCommit).ifAfter(parts.log.last());
+  }
+
+  private EntryId knownCommit() {
+    return new EntryId(parts.log.commit(), parts.log.term(parts.log.commit())).max(missingCommit());
+  }
+
+  private boolean mayAsk() {
+    if (!parts.memberships.current().isVoter(parts.id) || parts.log.isInstalling() || parts.log.missing() != 0) {
+      return false;
+    }
+    return !(parts.memberships.commitAwaitsApply() && parts.rules.applies(Rule.CHANGE_AWAITS_APPLY));
   }
 
   boolean mayCampaign() {
-    boolean logIsWhole = parts.log.missing() == 0 && (ownVote() == Answer.GRANTED || !parts.memberships.isSoleVoter(parts.id));
-    return parts.memberships.current().isVoter(parts.id) && !parts.log.isInstalling() && !parts.memberships.commitAwaitsApply() && logIsWhole;
+    return mayAsk() && !(missesCommit() && parts.rules.applies(Rule.MISSING_COMMIT));
+  }
+
+  private boolean missesCommit() {
+    return !missingCommit().equals(EntryId.NONE);
   }
 
   private boolean isUpToDate(Message request) {
+    if (!parts.log.isUpToDate(request.index(), request.logTerm()) || missingCommit().isAfter(new EntryId(request.index(), request.logTerm()))) {
+      return false;
+    }
     boolean lacksCommitted = request.index() < parts.log.commit() || parts.log.contradictsCommitted(request.index(), request.logTerm());
-    return parts.log.isUpToDate(request.index(), request.logTerm()) && !(lacksCommitted && parts.rules.votesCompareCommits());
+    return !(lacksCommitted && parts.rules.applies(Rule.VOTE_COMPARES_COMMITS));
   }
 
-  /** What this member's vote is worth for a log that ends in this term. */
-  private Answer voteFor(long lastTerm) {
-    return parts.rules.coversLostEntries(lastTerm, parts.log.lostTerm()) ? Answer.GRANTED : Answer.CONDITIONAL;
-  }
-
+  /** What this member's vote is worth. */
   private Answer ownVote() {
-    return voteFor(parts.log.lastTerm());
+    return parts.log.lostTerm() == 0 ? Answer.GRANTED : Answer.CONDITIONAL;
+  }
+
+  private VoteCount count() {
+    return new VoteCount(parts.memberships.current(), parts.memberships.next(), parts.rules);
   }
 
   void tick() {
     if (parts.roles.awaitsDisk && parts.roles.leader() == 0) {
       parts.roles.electionElapsed = 0;
-    } else if (parts.roles.electionTimedOut() && mayCampaign()) {
+    } else if (parts.roles.electionTimedOut() && mayAsk()) {
       leaderLost();
-    } else if (parts.roles.role() == Role.PRE_CANDIDATE && concessionsLeft > 0) {
+    } else if (parts.roles.role() == Role.PRE_CANDIDATE && awaitsAllVoters) {
       decidePreVote();
     }
   }
@@ -98,7 +117,7 @@ final class Election {
   /** Campaigns if this member can; otherwise it forgets the leader and waits for another election timeout. */
   void leaderLost() {
     boolean othersFirst = parts.health.isStalled() && parts.roles.leader() != 0;
-    if (mayCampaign() && parts.health != Health.WAL_STALLED && !parts.roles.awaitsDisk && !othersFirst) {
+    if (mayAsk() && parts.health != Health.WAL_STALLED && !parts.roles.awaitsDisk && !othersFirst) {
       preCampaign();
     } else if (parts.roles.leader() != 0) {
       parts.roles.becomeFollower(parts.roles.term(), 0);
@@ -109,11 +128,11 @@ final class Election {
     parts.roles.becomePreCandidate();
     preVotes.clear();
     preVotes.put(parts.id, ownVote());
-    if (count(preVotes) == Outcome.WON) {
+    if (count().of(preVotes) == Outcome.WON && mayCampaign()) {
       campaign(false);
       return;
     }
-    for (long voter : parts.memberships.current().voters()) {
+    for (long voter : count().members()) {
       if (voter != parts.id) {
         askPreVote(voter);
       }
@@ -124,23 +143,23 @@ final class Election {
     parts.roles.becomeCandidate(parts.id);
     votes.clear();
     votes.put(parts.id, ownVote());
-    if (count(votes) == Outcome.WON) {
+    if (count().of(votes) == Outcome.WON) {
       parts.lead();
       return;
     }
     // After a crash, this member may campaign in the same term again and get the votes of this request. It must still have the log that it names here.
     boolean logIsDurable = parts.log.persisted() == parts.log.lastIndex();
-    for (long voter : parts.memberships.current().voters()) {
+    for (long voter : count().members()) {
       if (voter != parts.id) {
         Message request = parts.outbox.vote(Message.Type.VOTE, voter, parts.roles.term(), parts.log.lastIndex(), parts.log.lastTerm(), transfer);
-        parts.outbox.sendOrPromise(request, !logIsDurable);
+        parts.outbox.sendOrPromise(request, !(logIsDurable && parts.rules.applies(Rule.EARLY_VOTE_REQUEST)));
       }
     }
   }
 
   private void askPreVote(long voter) {
-    parts.outbox.send(
-        parts.outbox.vote(Message.Type.PRE_VOTE, voter, parts.roles.term() + 1, parts.log.lastIndex(), parts.log.lastTerm(), false));
+    Message request = parts.outbox.vote(Message.Type.PRE_VOTE, voter, parts.roles.term() + 1, parts.log.lastIndex(), parts.log.lastTerm(), false);
+    parts.outbox.send(request.withCandidateCommit(knownCommit()));
   }
 
   void onTimeoutNow(Message m) {
@@ -160,13 +179,17 @@ final class Election {
   /** Term, role or leader changed. */
   void roleChanged() {
     summoned = false;
-    concessionsLeft = parts.roles.leader() == 0 ? concessionsLeft : 0;
+    if (parts.roles.leader() != 0) {
+      awaitsAllVoters = false;
+      reportedCommit = EntryId.NONE;
+    }
     if (parts.roles.leader() != 0 || parts.roles.vote() != parts.id) {
       votes.clear();
     }
   }
 
   void onPreVote(Message m) {
+    learnFromRequest(m);
     if (parts.roles.awaitsDisk) {
       return;
     }
@@ -174,13 +197,13 @@ final class Election {
     boolean fresh = m.term() > parts.roles.term() || parts.rules.grantsVote(parts.roles.vote(), parts.roles.leader(), m.from(), true);
     boolean bothAsk = parts.roles.role() == Role.PRE_CANDIDATE && m.term() == parts.roles.term() + 1;
     boolean equal = m.index() == parts.log.lastIndex() && m.logTerm() == parts.log.lastTerm();
-    boolean outranked = bothAsk && equal && Long.compareUnsigned(parts.id, m.from()) > 0;
+    boolean outranked = bothAsk && equal && Long.compareUnsigned(parts.id, m.from()) > 0 && parts.rules.applies(Rule.TIE_BREAK);
     boolean granted = fresh && !outranked && parts.rules.grantsVote(m.from(), 0, m.from(), upToDate);
-    if (bothAsk && !granted) {
+    if (bothAsk && !granted && !missesCommit()) {
       // It may have heard the leader still when we asked first.
       askPreVote(m.from());
     }
-    Answer answer = granted ? voteFor(m.logTerm()) : Answer.REFUSED;
+    Answer answer = granted ? ownVote() : Answer.REFUSED;
     long term =
         switch (answer) {
           case GRANTED -> m.term();
@@ -191,13 +214,27 @@ final class Election {
     parts.outbox.send(answer(Message.Type.PRE_VOTE_RESPONSE, m.from(), term, answer));
   }
 
+  /** A member that is no voter asks nobody, so only a request can tell it that its promotion is committed. */
+  private void learnFromRequest(Message request) {
+    EntryId commit = request.candidateCommit();
+    boolean isNews = parts.log.hasUncommitted(commit.index(), commit.term());
+    if (isNews && !parts.memberships.current().isVoter(parts.id) && !parts.roles.isLeader() && parts.rules.applies(Rule.COMMIT_IN_REQUEST)) {
+      long senderTerm = request.term() - 1;
+      if (senderTerm > parts.roles.term()) {
+        // A leader of an earlier term may lack that entry.
+        parts.roles.becomeFollower(senderTerm, 0);
+      }
+      parts.log.commitTo(commit.index());
+    }
+  }
+
   void onVote(Message m) {
     boolean upToDate = isUpToDate(m);
     boolean granted = parts.rules.grantsVote(parts.roles.vote(), parts.roles.leader(), m.from(), upToDate);
     if (granted) {
       parts.roles.voteFor(m.from());
     }
-    parts.outbox.promise(answer(Message.Type.VOTE_RESPONSE, m.from(), parts.roles.term(), granted ? voteFor(m.logTerm()) : Answer.REFUSED));
+    parts.outbox.promise(answer(Message.Type.VOTE_RESPONSE, m.from(), parts.roles.term(), granted ? ownVote() : Answer.REFUSED));
   }
 
   /** A candidate of an older term than ours: it learns the term. */
@@ -206,13 +243,13 @@ final class Election {
   }
 
   private Message answer(Message.Type type, long to, long term, Answer answer) {
-    long commit = parts.log.commit();
-    Message response = parts.outbox.voteAnswer(type, to, term, answer == Answer.GRANTED, commit, parts.log.term(commit));
+    EntryId commit = knownCommit();
+    Message response = parts.outbox.voteAnswer(type, to, term, answer == Answer.GRANTED, commit.index(), commit.term());
     return answer == Answer.CONDITIONAL ? response.asConditionalVote() : response;
   }
 
   private Answer answerOf(Message response) {
-    if (parts.log.lacks(response.commit(), response.logTerm()) && parts.rules.votesCompareCommits()) {
+    if (parts.log.lacks(response.commit(), response.logTerm()) && (!response.isRejected() || response.isConditionalVote()) && parts.rules.applies(Rule.VOTE_COMPARES_COMMITS)) {
       return Answer.REFUSED;
     }
     if (response.isConditionalVote()) {
@@ -221,14 +258,20 @@ final class Election {
     return response.isRejected() ? Answer.REFUSED : Answer.GRANTED;
   }
 
-  void onPreVoteResponse(Message m) {
-    parts.log.learnCommit(m.commit(), m.logTerm());
-    if (parts.roles.role() != Role.PRE_CANDIDATE || (!m.isRejected() && m.term() != parts.roles.term() + 1)) {
-      return;
+  private void learnFromResponse(Message response) {
+    EntryId commit = new EntryId(response.commit(), response.logTerm());
+    if (parts.log.hasUncommitted(commit.index(), commit.term()) && parts.rules.applies(Rule.COMMIT_IN_RESPONSE)) {
+      parts.log.commitTo(commit.index());
     }
-    if (concessionsLeft > 0 && isAhead(m)) {
-      concessionsLeft--;
-      parts.roles.becomeFollower(parts.roles.term(), 0);
+    // Without a rollback, a member that lacks this entry could not win anyway.
+    if (parts.roles.leader() == 0 && commit.isAfter(parts.log.last().max(missingCommit())) && parts.rules.applies(Rule.REPORTED_COMMIT)) {
+      reportedCommit = commit;
+    }
+  }
+
+  void onPreVoteResponse(Message m) {
+    learnFromResponse(m);
+    if (parts.roles.role() != Role.PRE_CANDIDATE || (!m.isRejected() && m.term() != parts.roles.term() + 1)) {
       return;
     }
     // A repeated request may turn a refusal into a grant.
@@ -236,17 +279,14 @@ final class Election {
     decidePreVote();
   }
 
-  /** Without a rollback, this member could not win against such a voter anyway. */
-  private boolean isAhead(Message response) {
-    return response.logTerm() > parts.log.lastTerm() || (response.logTerm() == parts.log.lastTerm() && response.commit() > parts.log.lastIndex());
-  }
-
   private void decidePreVote() {
+    Outcome outcome = count().of(preVotes);
     boolean allResponded = preVotes.keySet().containsAll(parts.memberships.current().voters());
-    if (concessionsLeft > 0 && !allResponded && parts.roles.electionElapsed < parts.config.electionTicks() / 3) {
+    boolean isEarly = awaitsAllVoters && !allResponded && parts.roles.electionElapsed < parts.config.electionTicks() / 3;
+    if (outcome == Outcome.WON && isEarly && parts.rules.applies(Rule.WAIT_FOR_ALL_VOTERS)) {
       return;
     }
-    switch (count(preVotes)) {
+    switch (outcome) {
       case WON -> {
         if (mayCampaign()) {
           campaign(false);
@@ -262,8 +302,8 @@ final class Election {
   }
 
   void onVoteResponse(Message m) {
-    parts.log.learnCommit(m.commit(), m.logTerm());
-    if (!votes.isEmpty()) {
+    learnFromResponse(m);
+    if (!votes.isEmpty() && (parts.roles.role() == Role.CANDIDATE || parts.rules.applies(Rule.LATE_VOTE))) {
       votes.putIfAbsent(m.from(), answerOf(m));
       decide();
     }
@@ -278,7 +318,7 @@ final class Election {
   }
 
   private void decide() {
-    Outcome outcome = count(votes);
+    Outcome outcome = count().of(votes);
     // A leader that forgot its term in a crash could lead it twice, so even a majority of other voters is not enough.
     if (outcome == Outcome.OPEN || parts.roles.awaitsDisk) {
       return;
@@ -289,29 +329,5 @@ final class Election {
     } else if (parts.roles.role() == Role.CANDIDATE) {
       parts.roles.becomeFollower(parts.roles.term(), 0);
     }
-  }
-
-  private enum Outcome {
-    WON,
-    LOST,
-    OPEN
-  }
-
-  private Outcome count(Map<Long, Answer> answers) {
-    int yes = 0;
-    int conditional = 0;
-    int no = 0;
-    for (long voter : parts.memberships.current().voters()) {
-      Answer answer = answers.get(voter);
-      yes += answer == Answer.GRANTED ? 1 : 0;
-      conditional += answer == Answer.CONDITIONAL ? 1 : 0;
-      no += answer == Answer.REFUSED ? 1 : 0;
-    }
-    int voters = parts.memberships.current().voters().size();
-    int quorum = parts.memberships.current().quorum();
-    if (yes >= quorum || (conditional > 0 && yes + conditional == voters && !parts.memberships.hasUnapplied())) {
-      return Outcome.WON;
-    }
-    return no > 0 && voters - no - conditional < quorum ? Outcome.LOST : Outcome.OPEN;
   }
 }

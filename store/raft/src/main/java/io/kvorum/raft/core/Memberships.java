@@ -36,6 +36,9 @@ final class Memberships {
   private int unappliedCount;
   private long mayHoldChange;
 
+  /** The change of the newest MEMBERSHIP entry, or null. */
+  private MembershipChange newestChange;
+
   /** The entries from this index on have not been searched for changes, because it cannot be read. It is 0 if all have been. */
   private long unscanned;
 
@@ -55,9 +58,9 @@ final class Memberships {
     return current.voters().size() == 1 && current.isVoter(id);
   }
 
-  /** Whether the log has a change that is not applied, so that there may be further voters. */
-  boolean hasUnapplied() {
-    return unappliedCount > 0;
+  /** The membership that other members may already have, because this log has a change that is not applied. Earlier such changes are committed. */
+  Membership next() {
+    return unappliedCount == 0 ? current : current.with(newestChange);
   }
 
   /** Whether a committed change waits to be applied. */
@@ -99,6 +102,7 @@ final class Memberships {
       unapplied = Arrays.copyOf(unapplied, unapplied.length * 2);
     }
     unapplied[unappliedCount++] = entry.index();
+    newestChange = MembershipChange.decode(entry.data());
     if (unappliedCount > 1 && rules.changesWaitForOwnTerm()) {
       log.commitTo(unapplied[unappliedCount - 2]);
     }

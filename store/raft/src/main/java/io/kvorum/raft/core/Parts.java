@@ -44,7 +44,7 @@ final class Parts {
     this.snapshots = snapshots;
     this.log = new RaftLog(view, hardState.commit(), applied);
     this.outbox = new Outbox(id);
-    this.roles = new Roles(hardState, config.electionTicks(), jitter, this::roleChanged);
+    this.roles = new Roles(hardState, config.electionTicks(), jitter, rules, this::roleChanged);
     this.memberships = new Memberships(membership, log, rules);
     this.election = new Election(this);
     this.transfer = new Transfer(this);

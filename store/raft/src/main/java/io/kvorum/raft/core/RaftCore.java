@@ -240,7 +240,7 @@ public final class RaftCore {
 
   /** Makes this member compare the end of its log with its first voters and each new leader; see {@link Election} and {@link HistoryCheck}. It is called before the first tick. */
   public void compareWithLeaders() {
-    parts.election.preferLatestVoter();
+    parts.election.awaitAllVoters();
     parts.historyCheck.begin();
   }
 
@@ -337,7 +337,7 @@ public final class RaftCore {
 
   /** What this member needs from its peers because its log is damaged. */
   public RepairStatus repairStatus() {
-    return new RepairStatus(parts.log.missing(), parts.log.lostTerm(), parts.log.fetchedBytes());
+    return new RepairStatus(parts.log.missing(), parts.log.lostTerm(), parts.log.fetchedBytes(), parts.election.missingCommit());
   }
 
   /** Whether the snapshot that is being installed replaces only the state machine. The log must then stay as it is. */

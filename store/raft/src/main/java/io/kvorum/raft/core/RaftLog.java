@@ -2,6 +2,7 @@ package io.kvorum.raft.core;
 
 import io.kvorum.raft.DivergedLogException;
 import io.kvorum.raft.Entry;
+import io.kvorum.raft.EntryId;
 import io.kvorum.raft.LogView;
 import io.kvorum.raft.SnapshotMeta;
 import java.util.ArrayDeque;
@@ -61,6 +62,7 @@ final class RaftLog {
   private long awaited;
 
   private long lostTerm;
+  private EntryId lostCommit;
   private long installedIndex;
   private long installedTerm;
   private long lastTerm;
@@ -82,6 +84,7 @@ final class RaftLog {
     this.persisted = last;
     this.lastTerm = stored.term(last);
     this.lostTerm = lastTerm > stored.lostTerm() ? 0 : stored.lostTerm();
+    this.lostCommit = stored.lostCommit().ifAfter(last());
     this.commit = Math.max(applied, Math.min(commit, last));
     this.applied = applied;
     this.emitted = applied;
@@ -97,6 +100,10 @@ final class RaftLog {
 
   long lastTerm() {
     return lastTerm;
+  }
+
+  EntryId last() {
+    return new EntryId(lastIndex(), lastTerm);
   }
 
   long commit() {
@@ -118,6 +125,23 @@ final class RaftLog {
   /** See {@link LogView#lostTerm}. An entry of a later term ends the doubt, because its leader had all committed entries. */
   long lostTerm() {
     return lostTerm;
+  }
+
+  /** See {@link LogView#lostCommit}. */
+  EntryId lostCommit() {
+    return lostCommit;
+  }
+
+  /** The log is about to end in this entry. The member stops if that entry and the lost commit cannot be in one log. */
+  private void endsIn(long index, long term) {
+    if (lostCommit.index() != 0) {
+      if ((index <= lostCommit.index() && term > lostCommit.term()) || (index >= lostCommit.index() && term < lostCommit.term())) {
+        throw diverged("its WAL has lost the committed entry " + lostCommit.index() + " of term " + lostCommit.term() + ", and the leader has entry " + index + " of term " + term);
+      }
+      lostCommit = lostCommit.ifAfter(new EntryId(index, term));
+    }
+    lastTerm = term;
+    lostTerm = lastTerm > lostTerm ? 0 : lostTerm;
   }
 
   /** Notes that an entry cannot be read. That holds nothing up if it was already handed out to be applied. */
@@ -216,9 +240,14 @@ final class RaftLog {
     return new DivergedLogException(Math.min(commit, persisted), evidence);
   }
 
+  /** Whether this log has the entry, and does not know that it is committed. */
+  boolean hasUncommitted(long index, long term) {
+    return index > commit && matches(index, term);
+  }
+
   /** Another member knows that this entry is committed. That holds in any term, and says nothing if this log lacks the entry. */
   void learnCommit(long index, long term) {
-    if (index > commit && matches(index, term)) {
+    if (hasUncommitted(index, term)) {
       commit = index;
     }
   }
@@ -248,9 +277,8 @@ final class RaftLog {
   }
 
   void append(Entry entry) {
+    endsIn(entry.index(), entry.term());
     tail.add(entry);
-    lastTerm = entry.term();
-    lostTerm = lastTerm > lostTerm ? 0 : lostTerm;
   }
 
   /**
@@ -401,10 +429,9 @@ final class RaftLog {
 
   /** The log is to be replaced by a snapshot; what is in flight to the disk counts for nothing any more. */
   void install(SnapshotMeta meta) {
+    endsIn(meta.index(), meta.term());
     installedIndex = meta.index();
     installedTerm = meta.term();
-    lastTerm = meta.term();
-    lostTerm = lastTerm > lostTerm ? 0 : lostTerm;
     fetched.removeFrom(0);
     tail.clear(meta.index() + 1);
     handOuts.forEach(h -> h.upTo = 0);

@@ -92,7 +92,8 @@ final class ReadRounds {
   private boolean completesQuorum(Message request) {
     return request.logTerm() == parts.roles.term()
         && parts.rules.areQuorum(parts.memberships.current(), parts.id, request.from())
-        && parts.replication.committedInTerm();
+        && parts.replication.committedInTerm()
+        && parts.rules.applies(Rule.READ_REQUEST_CONFIRMS);
   }
 
   void onReadIndexResponse(Message m) {

@@ -165,7 +165,8 @@ final class Replication {
   private void sendTo(Progress p) {
     while (!p.isPaused() && (p.next() <= parts.log.lastIndex() || p.state() == Progress.State.PROBE)) {
       // Followers do not respond to an empty APPEND at the start of the log, so that probe keeps the first entry.
-      if (!sendAppend(p, !p.repeatsLargeProbe() || p.next() == 1)) {
+      boolean emptyProbe = p.repeatsLargeProbe() && p.next() != 1 && parts.rules.applies(Rule.EMPTY_PROBE);
+      if (!sendAppend(p, !emptyProbe)) {
         return;
       }
     }
@@ -243,7 +244,7 @@ final class Replication {
       }
       return;
     }
-    if (parts.log.lacks(m.index(), m.logTerm())) {
+    if (parts.log.lacks(m.index(), m.logTerm()) && parts.rules.applies(Rule.ACKNOWLEDGEMENT_COMPARED)) {
       // The follower has another history, which it will see from this entry.
       p.probeAfter(Math.min(m.index(), parts.log.lastIndex()));
       return;

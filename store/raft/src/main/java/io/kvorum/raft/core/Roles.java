@@ -22,6 +22,7 @@ final class Roles {
 
   private final int electionTicks;
   private final IntUnaryOperator jitter;
+  private final Rules rules;
   private final Runnable changed;
   private Role role = Role.FOLLOWER;
   private long term;
@@ -39,11 +40,12 @@ final class Roles {
   /**
    * @param changed called after term, role or leader changed: what belonged to the old ones is void
    */
-  Roles(HardState hardState, int electionTicks, IntUnaryOperator jitter, Runnable changed) {
+  Roles(HardState hardState, int electionTicks, IntUnaryOperator jitter, Rules rules, Runnable changed) {
     this.term = hardState.term();
     this.vote = hardState.vote();
     this.electionTicks = electionTicks;
     this.jitter = jitter;
+    this.rules = rules;
     this.changed = changed;
     drawTimeout();
   }
@@ -138,7 +140,8 @@ final class Roles {
   }
 
   private void drawTimeout() {
-    timeoutTicks = electionTicks + jitter.applyAsInt(electionTicks << Math.clamp(termsWithoutLeader - 2, 0, DOUBLINGS_MAX));
+    int doublings = Math.clamp(termsWithoutLeader - 2, 0, DOUBLINGS_MAX);
+    timeoutTicks = electionTicks + jitter.applyAsInt(doublings > 0 && rules.applies(Rule.BACKOFF) ? electionTicks << doublings : electionTicks);
   }
 
   private static void require(boolean legal) {

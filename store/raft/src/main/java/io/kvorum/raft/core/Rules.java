@@ -20,8 +20,8 @@ class Rules {
     return upToDate && (vote == candidate || (vote == 0 && leader == 0));
   }
 
-  /** Whether a vote is void if the candidate lacks an entry that the voter has committed. */
-  boolean votesCompareCommits() {
+  /** Whether this rule applies. It is called only where the rule changes a decision. */
+  boolean applies(Rule rule) {
     return true;
   }
 
@@ -58,11 +58,6 @@ class Rules {
   /** Whether a member keeps the entries that follow a snapshot with which it repairs its log. */
   boolean repairKeepsLaterEntries() {
     return true;
-  }
-
-  /** Whether a log that ends in {@code lastTerm} has all committed entries that a member may have lost of {@code lostTerm}, which is 0 for none. */
-  boolean coversLostEntries(long lastTerm, long lostTerm) {
-    return lostTerm == 0 || lastTerm > lostTerm;
   }
 
   /** Whether only entries of the leader's own term are committed by counting (paper, 5.4.2). */

@@ -43,6 +43,9 @@ final class StepDown {
     if (successor == 0 || (canVote && !parts.replication.hasAllCommitted(successor))) {
       return;
     }
+    if (!parts.rules.applies(Rule.STEP_DOWN)) {
+      return;
+    }
     if (transferTried) {
       parts.roles.becomeFollower(parts.roles.term(), 0);
     } else {

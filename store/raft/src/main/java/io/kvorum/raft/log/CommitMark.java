@@ -1,6 +1,7 @@
 package io.kvorum.raft.log;
 
 import io.kvorum.files.FileErrors;
+import io.kvorum.raft.EntryId;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,20 +21,16 @@ import java.util.zip.CRC32C;
 final class CommitMark implements Closeable {
   static final String NAME = "committed";
 
+  private static final int ENTRY_BYTES = 8 + 8;
+
   /** The index, the term and their checksum. */
-  private static final int USED_BYTES = 8 + 8 + 4;
+  private static final int USED_BYTES = ENTRY_BYTES + 4;
 
-  private static final int SLOT_BYTES = 32;
-
-  /** A committed entry. All entries before it are committed too. */
-  record Entry(long index, long term) {
-    static final Entry NONE = new Entry(0, 0);
-  }
+  static final int SLOT_BYTES = 32;
 
   private final Disk disk;
   private final Path directory;
   private final ByteBuffer slot = ByteBuffer.allocateDirect(SLOT_BYTES);
-  private final CRC32C sum = new CRC32C();
   private long newest;
   private DiskFile file;
   private int next;
@@ -48,37 +45,51 @@ final class CommitMark implements Closeable {
     this.newest = known;
   }
 
-  /** Reads the mark in a directory. Returns {@link Entry#NONE} if there is none. */
-  static Entry read(Disk disk, Path directory) throws IOException {
+  /** Reads the mark in a directory. Returns {@link EntryId#NONE} if there is none. */
+  static EntryId read(Disk disk, Path directory) throws IOException {
     if (!disk.list(directory).contains(NAME)) {
-      return Entry.NONE;
+      return EntryId.NONE;
     }
     try (DiskFile file = disk.open(directory.resolve(NAME), false)) {
-      Entry first = slot(file, 0);
-      Entry second = slot(file, 1);
-      return first.index > second.index ? first : second;
+      EntryId first = slot(file, 0);
+      EntryId second = slot(file, 1);
+      return first.index() > second.index() ? first : second;
     } catch (IOException unreadable) {
       FileErrors.requireDamage(unreadable);
-      return Entry.NONE;
+      return EntryId.NONE;
     }
   }
 
-  private static Entry slot(DiskFile file, int number) throws IOException {
+  private static EntryId slot(DiskFile file, int number) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(USED_BYTES);
     long start = (long) number * SLOT_BYTES;
     try {
       if (file.size() < start + USED_BYTES || file.read(bytes, start) < USED_BYTES) {
-        return Entry.NONE;
+        return EntryId.NONE;
       }
     } catch (IOException unreadable) {
       FileErrors.requireDamage(unreadable);
-      return Entry.NONE;
+      return EntryId.NONE;
     }
+    return decode(bytes, 0);
+  }
+
+  /** Returns the entry in the slot at this offset, or NONE if its checksum is wrong. */
+  static EntryId decode(ByteBuffer bytes, int at) {
+    EntryId entry = new EntryId(bytes.getLong(at), bytes.getLong(at + Long.BYTES));
+    return bytes.getInt(at + ENTRY_BYTES) == checksum(bytes, at) ? entry : EntryId.NONE;
+  }
+
+  /** Fills the slot at this offset, and returns the buffer. */
+  static ByteBuffer encode(ByteBuffer bytes, int at, EntryId entry) {
+    bytes.putLong(at, entry.index()).putLong(at + Long.BYTES, entry.term());
+    return bytes.putInt(at + ENTRY_BYTES, checksum(bytes, at));
+  }
+
+  private static int checksum(ByteBuffer bytes, int at) {
     CRC32C sum = new CRC32C();
-    sum.update(bytes.array(), 0, USED_BYTES - Integer.BYTES);
-    bytes.flip();
-    Entry entry = new Entry(bytes.getLong(), bytes.getLong());
-    return bytes.getInt() == (int) sum.getValue() ? entry : Entry.NONE;
+    sum.update(bytes.slice(at, ENTRY_BYTES));
+    return (int) sum.getValue();
   }
 
   void write(long index, long term) throws IOException {
@@ -88,11 +99,7 @@ final class CommitMark implements Closeable {
     if (file == null) {
       open();
     }
-    slot.clear().putLong(index).putLong(term).flip();
-    sum.reset();
-    sum.update(slot);
-    slot.limit(SLOT_BYTES).putInt((int) sum.getValue()).position(0);
-    file.write(slot, (long) next * SLOT_BYTES);
+    file.write(encode(slot.clear(), 0, new EntryId(index, term)), (long) next * SLOT_BYTES);
     next = 1 - next;
     newest = index;
   }
@@ -108,9 +115,9 @@ final class CommitMark implements Closeable {
 
   private void open() throws IOException {
     Path path = directory.resolve(NAME);
-    if (!read(disk, directory).equals(Entry.NONE)) {
+    if (!read(disk, directory).equals(EntryId.NONE)) {
       file = disk.open(path, true);
-      next = slot(file, 0).index > slot(file, 1).index ? 1 : 0;
+      next = slot(file, 0).index() > slot(file, 1).index() ? 1 : 0;
     } else {
       // This also replaces a file that is damaged, or that the disk cannot read.
       disk.createDirectory(directory);

@@ -11,10 +11,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Tells contradictions from damage, and changes nothing. Damage destroys records, but it never
- * produces intact ones. Files that are intact and do not fit together come from different logs, and
- * only a person knows which of them count. Or they come from different times of one log, which a
- * member can repair if it has peers.
+ * Tells contradictions from damage. Only {@link #distrust} changes a file. Damage destroys records,
+ * but it never produces intact ones. Files that are intact and do not fit together come from
+ * different logs, and only a person knows which of them count. Or they come from different times of
+ * one log, which a member can repair if it has peers.
  *
  * <p>The {@link StateCopy} names the last durable record by its offset and checksum, and each
  * file's header names the last record of the previous file. The checksums are chained, so finding
@@ -22,6 +22,12 @@ import java.util.TreeMap;
  */
 public final class LogAgreement {
   static final int SECTOR_BYTES = 512;
+
+  /**
+   * This stands in for a clock that is behind. No cluster has so many elections before a restore.
+   */
+  private static final long TERM_STEP = 1 << 20;
+
   private static final String FOREIGN =
       ". They come from different members, or from copies that have both been used. Check"
           + " --data-dir, --wal-dir and their mounts";
@@ -123,6 +129,58 @@ public final class LogAgreement {
                   .formatted(file.path(), found.lastIndex, copy.path(), mark.lastIndex())));
     }
     return new Verdict(found.fit == Fit.SAME, Optional.empty());
+  }
+
+  /** Returns the evidence that the state copy is from an earlier moment than the WAL. */
+  public Optional<String> olderCopy() throws IOException {
+    if (known.isEmpty()) {
+      return Optional.empty();
+    }
+    StateCopy.Content content = known.get();
+    // An entry is applied only after the mark covers it, so a mark that has lost no write cannot
+    // lag.
+    long applied =
+        content.current() || content.copied() ? CommitMark.read(disk, directory).index() : 0;
+    long marked = content.mark().lastIndex();
+    for (Segment file : files.tailMap(content.state().sequence()).values()) {
+      if (outdates(file, content)
+          || (applied > marked && compare(file, Long.MAX_VALUE, 0).lastIndex >= applied)) {
+        return Optional.of(copy.path() + " is older than the WAL file " + file.path());
+      }
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Notes durably that the files were restored, so that the member may have forgotten terms, votes
+   * and entries of which neither has a trace. Its {@link SegmentedLog#lostTerm} must cover them
+   * all.
+   *
+   * @return false if there is no state copy that could keep this note
+   */
+  public boolean distrust() throws IOException {
+    if (known.isEmpty()) {
+      return false;
+    }
+    LogSalvage scan = new LogSalvage(known.get(), LogOptions.defaults());
+    DamagedLogScan.run(disk, directory, _ -> 0, scan);
+    StateCopy.State state = known.get().state();
+    long term = Math.max(scan.state().term(), state.lostTerm());
+    long lostTerm = copy.nowMillis() > term ? copy.nowMillis() : term + TERM_STEP;
+    try (copy) {
+      copy.replace(known.get().commits());
+      copy.write(
+          new StateCopy.State(
+              state.term(),
+              state.vote(),
+              lostTerm,
+              state.sequence(),
+              state.tag(),
+              state.fileBytes(),
+              state.terms()),
+          known.get().mark());
+    }
+    return true;
   }
 
   /** A repair begins a file without announcing it in this one. Its damage is then still there. */

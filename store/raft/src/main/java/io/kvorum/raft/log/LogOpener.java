@@ -1,5 +1,6 @@
 package io.kvorum.raft.log;
 
+import io.kvorum.raft.EntryId;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.log.DiskIndex.Segment;
 import java.io.IOException;
@@ -17,6 +18,8 @@ import java.util.Optional;
  *
  * <p>So does a log whose files are older than the copy. It takes the term and the vote from the copy, keeps the entries that the files have, and
  * notes that it has {@link SegmentedLog#lostTerm lost entries}. The caller must refuse such a log if no peer can supply them.
+ *
+ * <p>Whatever a log has lost, the copy goes on naming the newest entry that any file has known to be committed.
  */
 final class LogOpener {
   /**
@@ -28,8 +31,7 @@ final class LogOpener {
       MemoryTail tail, DiskIndex index, List<Segment> segments, HardState state, SegmentWriter.Position position, long lostTerm,
       Optional<LogCorruptException> damage) {}
 
-  private static final String LATER_ENTRIES =
-      ". This member fetches the later entries from its peers. Writes that no voter has are lost as soon as all voters run";
+  private static final String LATER_ENTRIES = ". This member fetches the later entries from its peers";
 
   private LogOpener() {}
 
@@ -43,6 +45,10 @@ final class LogOpener {
     try {
       long checkpointIndex = volume.checkpointIndex().getAsLong();
       Optional<String> older = copy.isPresent() ? new LogAgreement(disk, directory, copy.get()).requireSameLog().older() : Optional.empty();
+      if (copy.isPresent()) {
+        StateCopy.Commits commits = copy.get().read().map(StateCopy.Content::commits).orElse(StateCopy.Commits.NONE);
+        copy.get().note(commits.own().max(CommitMark.read(disk, directory)), commits.reported());
+      }
       Opened opened;
       try {
         opened = intact(directory, options, spares, copy, checkpointIndex);
@@ -123,7 +129,7 @@ final class LogOpener {
     }
     MemoryTail tail = salvage.tail(checkpointIndex);
 
-    CommitMark.Entry applied = CommitMark.read(disk, directory);
+    EntryId applied = CommitMark.read(disk, directory);
     boolean holdsApplied = applied.index() >= tail.baseIndex() && applied.index() <= tail.lastIndex() && tail.term(applied.index()) == applied.term();
     long commit = Math.clamp(Math.max(known.mark().commit(), holdsApplied ? applied.index() : 0), tail.baseIndex(), tail.lastIndex());
     HardState state = new HardState(salvage.state().term(), salvage.state().vote(), commit);
@@ -131,7 +137,8 @@ final class LogOpener {
     if (lostEnd) {
       // The leader may remember acknowledgements of the lost entries. A new term makes it step down.
       state = new HardState(state.term() + 1, 0, commit);
-      lostTerm = Math.max(lostTerm, tail.lastTerm());
+      // A restore can look like damage, and the copy may then be old too.
+      lostTerm = Math.max(Math.max(lostTerm, tail.lastTerm()), copy.nowMillis());
     }
 
     long sequence = Math.max(known.state().sequence(), segments.isEmpty() ? 0 : segments.getLast().sequence()) + 1;

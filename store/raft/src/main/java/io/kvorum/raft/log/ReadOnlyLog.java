@@ -2,6 +2,7 @@ package io.kvorum.raft.log;
 
 import io.kvorum.files.FileErrors;
 import io.kvorum.raft.Entry;
+import io.kvorum.raft.EntryId;
 import io.kvorum.raft.HardState;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -33,7 +34,7 @@ public final class ReadOnlyLog {
   /** Entries in consecutive intact records, of which the first begins at the offset. */
   private record Run(Path file, int offset, long last) {}
 
-  private final CommitMark.Entry mark;
+  private final EntryId mark;
 
   /** The key is the index of a run's first entry. */
   private final NavigableMap<Long, Run> runs = new TreeMap<>();
@@ -49,7 +50,7 @@ public final class ReadOnlyLog {
   /** While the files are scanned: whether something unreadable lies behind the last entry. */
   private boolean broken;
 
-  private ReadOnlyLog(CommitMark.Entry mark) {
+  private ReadOnlyLog(EntryId mark) {
     this.mark = mark;
   }
 

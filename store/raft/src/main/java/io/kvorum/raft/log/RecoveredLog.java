@@ -1,5 +1,6 @@
 package io.kvorum.raft.log;
 
+import io.kvorum.raft.EntryId;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.log.DiskIndex.Segment;
 import java.io.IOException;
@@ -28,7 +29,7 @@ final class RecoveredLog implements LogRecovery.Visitor {
   }
 
   /** An entry that is known to be committed, if the log has it. */
-  void committed(CommitMark.Entry entry) {
+  void committed(EntryId entry) {
     boolean here = entry.index() >= tail.baseIndex() && entry.index() <= tail.lastIndex() && tail.term(entry.index()) == entry.term();
     marked = here ? entry.index() : 0;
   }

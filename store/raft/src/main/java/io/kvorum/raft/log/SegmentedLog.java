@@ -2,6 +2,7 @@ package io.kvorum.raft.log;
 
 import io.kvorum.files.FileErrors;
 import io.kvorum.raft.Entry;
+import io.kvorum.raft.EntryId;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.LogView;
 import io.kvorum.raft.log.DiskIndex.Segment;
@@ -97,16 +98,22 @@ public final class SegmentedLog implements LogView, AutoCloseable {
     this.durableIndex = tail.lastIndex();
     this.writer = new SegmentWriter(directory, options, spares, new Placement(), opened.position());
     this.copy = copy;
-    this.lostTerm = opened.lostTerm();
+    // A log that looks whole can still lack a committed entry, for example if damage was taken for a torn write.
+    this.lostTerm = opened.lostTerm() == 0 && !lostCommit().equals(EntryId.NONE) ? Math.max(state.term(), lostCommit().term()) : opened.lostTerm();
     this.writtenTerms = tail.termStarts();
     this.damage = opened.damage().orElse(null);
     this.damagedSequence = damage == null ? 0 : writer.segment().sequence() - 1;
     if (damage == null && lostTerm != 0 && tail.lastTerm() <= lostTerm) {
-      damage = new LogCorruptException(directory, 0, "an earlier start has found that its end was lost");
+      damage = new LogCorruptException(directory, 0, "it may have lost its end, or the member's directories were restored from different moments");
     }
     makeDurable();
     if (copy.isPresent() && !copy.get().isOpen()) {
       rewriteCopy(copy.get(), copy.get().exists() && copy.get().read().isEmpty(), true);
+    }
+    if (lostTerm != 0 && state.term() <= lostTerm) {
+      // In a later term, the member neither repeats a vote nor follows a leader that may remember lost acknowledgements.
+      append(new HardState(lostTerm + 1, 0, state.commit()), List.of());
+      sync();
     }
   }
 
@@ -362,21 +369,57 @@ public final class SegmentedLog implements LogView, AutoCloseable {
     return lostTerm;
   }
 
+  @Override
+  public EntryId lostCommit() {
+    return ifLacking(commits().own());
+  }
+
+  /** As {@link #lostCommit}, but it may also be an entry that was only {@link #reportCommit reported}. */
+  public EntryId missingCommit() {
+    return ifLacking(commits().own().max(commits().reported()));
+  }
+
+  private StateCopy.Commits commits() {
+    return copy.map(StateCopy::commits).orElse(StateCopy.Commits.NONE);
+  }
+
+  private EntryId ifLacking(EntryId entry) {
+    Position last = last();
+    // After the installation of a snapshot, the checkpoint is ahead of the log for a moment.
+    return entry.index() <= volume.checkpointIndex().getAsLong() ? EntryId.NONE : entry.ifAfter(new EntryId(last.index(), last.term()));
+  }
+
+  /** Notes durably that this entry is committed, or may be, so that a forced start without it knows of its loss. */
+  public void reportCommit(EntryId entry) throws IOException {
+    whileWriting(() -> {
+      if (copy.isPresent() && copy.get().isOpen()) {
+        copy.get().note(EntryId.NONE, entry);
+        copy.get().force();
+      }
+    });
+  }
+
   /** Gives up the entries that may be lost, because this member is forced to go on alone. */
   public void acceptLostEntries() throws IOException {
     whileWriting(() -> {
       lostTerm = 0;
+      if (copy.isPresent()) {
+        copy.get().replace(StateCopy.Commits.NONE);
+      }
       makeDurable();
     });
   }
 
   /**
    * To be called by the owner before anybody is shown what was applied up to this entry: the death of the process, other than that of the machine, does not make the log forget that it is
-   * committed. Costs a write of a few bytes to the page cache.
+   * committed. Nor does an older copy of the WAL. Costs two writes of a few bytes to the page cache.
    */
   public void committed(long committedIndex, long term) throws IOException {
     try {
       mark.write(committedIndex, term);
+      if (copy.isPresent()) {
+        copy.get().note(new EntryId(committedIndex, term), EntryId.NONE);
+      }
     } catch (IOException e) {
       throw failed(e);
     }

@@ -1,6 +1,7 @@
 package io.kvorum.raft.log;
 
 import io.kvorum.files.FileErrors;
+import io.kvorum.raft.EntryId;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,6 +21,8 @@ import java.util.zip.CRC32C;
  *   <li>The <em>mark</em> says how far the WAL is durable. It is written after each fsync of the
  *       WAL, but is not fsynced itself. It names the boot and the mount, because it is known to be
  *       current only if the page cache has survived.
+ *   <li>The {@link Commits} are not fsynced by themselves either. Any thread may write them.
+ *       Releases before 0.8.0 erase them at their start.
  * </ul>
  *
  * <p>Both are overwritten in place. An older state must never stand in for a damaged one, because
@@ -31,6 +34,12 @@ final class StateCopy implements Closeable {
 
   /** The mark's chain follows with a checksum of its own, because 0.5.0 does not maintain it. */
   private static final int CHAINED_MARK_BYTES = MARK_BYTES + 8;
+
+  /** The next sector has slots in the format of {@link CommitMark}. */
+  private static final int COMMITS_AT = 512;
+
+  private static final int COMMITS_BYTES = 2 * CommitMark.SLOT_BYTES;
+  private static final int PLACE_AT = COMMITS_AT + COMMITS_BYTES;
 
   private static final int STATE_AT = 4096;
   private static final int STATE_FIXED_BYTES = 80;
@@ -69,15 +78,39 @@ final class StateCopy implements Closeable {
     }
   }
 
-  /** {@code current} says that nothing beyond the mark was acknowledged. */
-  record Content(State state, Mark mark, boolean current) {}
+  /**
+   * The newest entries that are known to be committed. They outlast the loss of the WAL's end.
+   *
+   * @param own one that this member's log has had
+   * @param reported one that the member has waited for, which only a forced start looks at
+   */
+  record Commits(EntryId own, EntryId reported) {
+    static final Commits NONE = new Commits(EntryId.NONE, EntryId.NONE);
+  }
+
+  /**
+   * @param current nothing beyond the mark was acknowledged
+   * @param copied the file was copied from another directory, with the mark of that moment
+   */
+  record Content(State state, Mark mark, boolean current, boolean copied, Commits commits) {
+    Content(State state, Mark mark, boolean current) {
+      this(state, mark, current, false, Commits.NONE);
+    }
+  }
 
   private final Disk disk;
   private final Path path;
   private final long bootId;
   private final boolean forced;
+  private final StateCopyOptions.Place place;
+  private final long nowMillis;
   private final ByteBuffer markBytes = ByteBuffer.allocateDirect(CHAINED_MARK_BYTES);
   private final CRC32C sum = new CRC32C();
+
+  // The monitor guards these, and changes of the file. It is not held during an fsync.
+  private final ByteBuffer commitBytes = ByteBuffer.allocateDirect(COMMITS_BYTES);
+  private Commits commits = Commits.NONE;
+
   private DiskFile file;
   private State written;
   private int writtenCrc;
@@ -87,6 +120,8 @@ final class StateCopy implements Closeable {
     this.path = options.file().toAbsolutePath();
     this.bootId = options.bootId();
     this.forced = options.forced();
+    this.place = options.place();
+    this.nowMillis = options.nowMillis();
   }
 
   Path path() {
@@ -96,6 +131,11 @@ final class StateCopy implements Closeable {
   /** See {@link StateCopyOptions#forced}. */
   boolean isForced() {
     return forced;
+  }
+
+  /** See {@link StateCopyOptions#nowMillis}. */
+  long nowMillis() {
+    return nowMillis;
   }
 
   boolean exists() throws IOException {
@@ -135,7 +175,53 @@ final class StateCopy implements Closeable {
       mark = new Mark(mark.offset, mark.lastIndex, mark.commit, in.getInt(MARK_BYTES));
     }
     boolean current = intact && (boot == CLOSED || (boot == bootId && boot != 0));
-    return Optional.of(new Content(state, intact ? mark : atState, current));
+    mark = intact ? mark : atState;
+    EntryId origin = CommitMark.decode(in, PLACE_AT);
+    boolean copied =
+        intact && place.isCopyOf(new StateCopyOptions.Place(origin.index(), origin.term()));
+    Commits found =
+        new Commits(
+            CommitMark.decode(in, COMMITS_AT).max(committedAt(mark, state)),
+            CommitMark.decode(in, COMMITS_AT + CommitMark.SLOT_BYTES));
+    return Optional.of(new Content(state, mark, current, copied, found));
+  }
+
+  private static EntryId committedAt(Mark mark, State state) {
+    long index = Math.min(mark.commit, mark.lastIndex);
+    return state.terms.reversed().stream()
+        .filter(start -> start.index() <= index)
+        .findFirst()
+        .map(start -> new EntryId(index, start.term()))
+        .orElse(EntryId.NONE);
+  }
+
+  synchronized Commits commits() {
+    return commits;
+  }
+
+  /** Keeps the later entries. They are written at once if the file is open. */
+  synchronized void note(EntryId own, EntryId reported) throws IOException {
+    Commits later = new Commits(commits.own.max(own), commits.reported.max(reported));
+    if (!later.equals(commits)) {
+      replace(later);
+    }
+  }
+
+  synchronized void replace(Commits newCommits) throws IOException {
+    commits = newCommits;
+    if (file != null) {
+      file.write(encode(commitBytes.clear(), 0, commits), COMMITS_AT);
+    }
+  }
+
+  private static ByteBuffer encode(ByteBuffer out, int at, Commits commits) {
+    CommitMark.encode(out, at, commits.own);
+    return CommitMark.encode(out, at + CommitMark.SLOT_BYTES, commits.reported);
+  }
+
+  /** Fsyncs the open file. */
+  void force() throws IOException {
+    file.force();
   }
 
   private static State getState(ByteBuffer in, int count) {
@@ -167,10 +253,13 @@ final class StateCopy implements Closeable {
     writtenCrc = crc(out, STATE_AT + 4, end);
     out.putInt(STATE_AT, writtenCrc).position(0).put(encode(mark, bootId)).position(0);
     boolean opens = file == null;
-    if (opens) {
-      file = exists() ? disk.open(path, true) : disk.create(path);
+    CommitMark.encode(out, PLACE_AT, new EntryId(place.boot(), place.inode()));
+    synchronized (this) {
+      if (opens) {
+        file = exists() ? disk.open(path, true) : disk.create(path);
+      }
+      file.write(encode(out, COMMITS_AT, commits), 0);
     }
-    file.write(out, 0);
     file.force();
     if (opens) {
       disk.syncDirectory(path.getParent());
@@ -213,7 +302,7 @@ final class StateCopy implements Closeable {
 
   /** The next {@link #write} opens the file again. */
   @Override
-  public void close() throws IOException {
+  public synchronized void close() throws IOException {
     DiskFile opened = file;
     file = null;
     written = null;

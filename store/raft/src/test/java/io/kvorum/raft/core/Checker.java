@@ -1,7 +1,9 @@
 package io.kvorum.raft.core;
 
 import io.kvorum.raft.Entry;
+import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryType;
+import io.kvorum.raft.Membership;
 import io.kvorum.raft.Message;
 import io.kvorum.raft.SnapshotMeta;
 import java.util.Arrays;
@@ -25,7 +27,8 @@ import java.util.Set;
  *   <li>A leader takes in a membership change only after it committed an entry of its term and applied the change before.
  * </ol>
  *
- * A rollback forks the history, and only the rules of {@link Evidence} hold until it is undone.
+ * A rollback forks the history, and only the rules of {@link Evidence} hold until it is undone. After {@link SimRestores}, a leader may lack
+ * committed entries only if no voter has them or knows of them.
  */
 final class Checker {
   /** Something that must hold did not. */
@@ -36,6 +39,9 @@ final class Checker {
       super(message);
     }
   }
+
+  /** Committed entries are lost, and no voter could have known that. */
+  static final class UnknownLossException extends RuntimeException {}
 
   private record Ballot(long voter, long term) {}
 
@@ -50,11 +56,38 @@ final class Checker {
   private long changes;
   private long changedAt;
   private boolean forked;
+  private boolean termReused;
+  private boolean allowsUnknownLosses;
+  private Membership newestMembership = Membership.EMPTY;
+  private final List<SimMember> members;
   private final Set<Long> termsOfFork = new HashSet<>();
   final Evidence evidence;
 
   Checker(List<SimMember> members) {
+    this.members = members;
     this.evidence = new Evidence(members);
+  }
+
+  void allowUnknownLosses() {
+    allowsUnknownLosses = true;
+  }
+
+  /** Two leaders of a fork have used one term. Terms identify no entries then, so nothing is checked any more. */
+  boolean isTermReused() {
+    return termReused;
+  }
+
+  /** The membership after the newest change that anybody has applied. */
+  Membership newestMembership() {
+    return changedAt == 0 ? members.getFirst().initialMembership : newestMembership;
+  }
+
+  boolean hasAllCommitted(SimMember member) {
+    return hasCommitted(member, maxCommitted);
+  }
+
+  private boolean hasCommitted(SimMember member, long index) {
+    return index == 0 || evidence.holds(member.isUp() ? member.view : member.durable, index, committedTerm[(int) index]);
   }
 
   void fork() {
@@ -106,6 +139,9 @@ final class Checker {
   }
 
   void sends(Message m) {
+    if (termReused) {
+      return;
+    }
     evidence.sends(m);
     if (m.type() == Message.Type.VOTE_RESPONSE && !m.isRejected() && !forked) {
       long first = votes.computeIfAbsent(new Ballot(m.from(), m.term()), _ -> m.to());
@@ -120,8 +156,9 @@ final class Checker {
     long from = appended.getFirst().index();
     boolean leads = parts.roles.isLeader();
     require(!leads || from == log.lastIndex() + 1, "leader append-only: member " + member.id + " overwrites " + from + ".." + log.lastIndex());
-    if (forked && leads && member.seenLeadingTerm != parts.roles.term() && leaders.containsKey(parts.roles.term())) {
-      throw new SimRollback.TermReusedException();
+    termReused |= forked && leads && member.seenLeadingTerm != parts.roles.term() && leaders.containsKey(parts.roles.term());
+    if (termReused) {
+      return;
     }
     evidence.appends(member, from);
     long previous = log.term(from - 1);
@@ -159,6 +196,9 @@ final class Checker {
   }
 
   private void registers(Entry entry, long previousTerm) {
+    if (termReused) {
+      return;
+    }
     int index = (int) entry.index();
     evidence.registers(entry, previousTerm);
     long content = Arrays.hashCode(Arrays.copyOf(entry.data(), Math.min(entry.data().length, 64))) * 31L + entry.type().ordinal();
@@ -180,6 +220,9 @@ final class Checker {
 
   /** After every event at a member. */
   void observes(SimMember member) {
+    if (termReused) {
+      return;
+    }
     Parts parts = member.core.parts;
     long term = parts.roles.term();
     if (parts.roles.isLeader() && member.seenLeadingTerm != term) {
@@ -211,7 +254,29 @@ final class Checker {
       return;
     }
     boolean holds = index <= member.view.lastIndex() && member.view.term(index) == committedTerm[(int) index];
+    if (!holds && allowsUnknownLosses) {
+      requireUnknownLoss(member, index);
+    }
     require(holds, "leader completeness: member " + member.id + " leads term " + term + " without committed entry " + index);
+  }
+
+  /** Returns only if a voter has a committed entry that the new leader lacks. */
+  private void requireUnknownLoss(SimMember leader, long lastLost) {
+    Memberships known = leader.core.parts.memberships;
+    for (SimMember voter : members) {
+      EntryId commit = voter.restoredCommit;
+      require(
+          !known.current().isVoter(voter.id) || hasCommitted(leader, commit.index()),
+          "known commit: member " + leader.id + " leads without entry " + commit.index() + ", which member " + voter.id + " knows to be committed");
+      boolean counts = newestMembership().isVoter(voter.id) && (known.current().contains(voter.id) || known.next().isVoter(voter.id));
+      for (int index = (int) lastLost; counts && !hasCommitted(leader, index); index--) {
+        // An entry that a later leader has committed is safe only together with that leader's first entry.
+        if (committedTerm[index] == committedInTerm[index] && hasCommitted(voter, index)) {
+          return;
+        }
+      }
+    }
+    throw new UnknownLossException();
   }
 
   private void committed(SimMember member, long index, long term) {
@@ -240,6 +305,7 @@ final class Checker {
     }
     if (entry.type() == EntryType.MEMBERSHIP && entry.index() > changedAt) {
       changedAt = entry.index();
+      newestMembership = member.core.status().membership();
       changes++;
     }
     require(entry.index() <= maxCommitted, "state machine safety: " + entry.index() + " is applied and not committed");
@@ -249,6 +315,9 @@ final class Checker {
   }
 
   void installs(SimMember member, SnapshotMeta meta) {
+    if (termReused) {
+      return;
+    }
     evidence.installs(member, meta);
     boolean holds = forked || (meta.index() <= maxCommitted && committedTerm[(int) meta.index()] == meta.term());
     require(holds, "state machine safety: member " + member.id + " installs " + meta.index() + "/" + meta.term());

@@ -1,8 +1,11 @@
 package io.kvorum.raft.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.raft.DivergedLogException;
 import io.kvorum.raft.Entry;
+import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryType;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.Membership;
@@ -96,6 +99,93 @@ class LostEndElectionTest {
     cluster.restart(1);
     pass(100);
     assertThat(leaders()).isEmpty();
+
+    cluster.heal();
+    pass(100);
+    assertThat(leaders()).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"ADD_LEARNER,4", "REMOVE,3", "UPDATE,2"})
+  void aPendingChangeThatAddsNoVoterHoldsUpNoElection(MembershipChange.Kind kind, long id) {
+    start(List.of(1L, 2L), List.of(3L));
+    keep(LAST, 2, LAST);
+    cluster.isolate(List.of(3L));
+    appendChange(1, kind, id);
+    pass(100);
+    assertThat(leaders()).containsExactly(cluster.node(1));
+  }
+
+  private void appendChange(long member, MembershipChange.Kind kind, long id) {
+    byte[] change = new MembershipChange(kind, id, new byte[0]).encode();
+    Entry entry = new Entry(1, LAST + 1, EntryType.MEMBERSHIP, 0, change);
+    cluster.node(member).durable.append(List.of(entry));
+    cluster.restart(member);
+  }
+
+  /** The member's files know that this entry of the first term is committed. */
+  private void remember(long member, long index) {
+    MemoryLog log = cluster.node(member).durable;
+    log.distrust(log.lostTerm(), new EntryId(index, 1));
+    cluster.restart(member);
+  }
+
+  @Test
+  void aMajorityThatHasLostAPromotionElectsOnlyThePromotedMember() {
+    start(List.of(1L, 2L), List.of(3L));
+    keep(2, 2, LAST);
+    appendChange(3, MembershipChange.Kind.PROMOTE, 3);
+    cluster.isolate(List.of(3L));
+    pass(100);
+    assertThat(leaders()).isEmpty();
+
+    remember(1, LAST + 1);
+    cluster.heal();
+    pass(100);
+    assertThat(leaders()).containsExactly(cluster.node(3));
+  }
+
+  @Test
+  void allVotersWaitForAnEntryThatOneKnowsToBeCommitted() {
+    start(IDS, List.of());
+    keep(2, 4, 3);
+    remember(1, LAST);
+    pass(200);
+    assertThat(leaders()).isEmpty();
+    assertThat(IDS.stream().map(id -> cluster.node(id).core.repairStatus().missingCommit()))
+        .containsOnly(new EntryId(LAST, 1));
+  }
+
+  @Test
+  void aMemberStopsUnderALeaderThatLacksTheCommitWhichItHasLost() {
+    start(IDS, List.of());
+    keep(2, 2, 2);
+    for (long id : List.of(2L, 3L)) {
+      cluster.node(id).durable.distrust(0, EntryId.NONE);
+      cluster.restart(id);
+    }
+    remember(1, LAST);
+    cluster.isolate(List.of(1L));
+    pass(60);
+    assertThat(leaders()).hasSize(1);
+
+    cluster.heal();
+    assertThatThrownBy(() -> pass(60))
+        .isInstanceOf(DivergedLogException.class)
+        .hasMessageContaining("its WAL has lost the committed entry 5 of term 1");
+  }
+
+  @Test
+  void theOnlyVoterLeadsOnceItsLearnersShowThatItHasLostNothing() {
+    start(List.of(1L), List.of(2L, 3L));
+    keep(4, 4, 4);
+    cluster.isolate(List.of(3L));
+    pass(60);
+    assertThat(leaders()).isEmpty();
+
+    cluster.heal();
+    pass(60);
+    assertThat(leaders()).containsExactly(cluster.node(1));
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.kvorum.raft.core;
 
 import io.kvorum.raft.Entry;
+import io.kvorum.raft.EntryId;
 import io.kvorum.raft.LogView;
 import io.kvorum.raft.SnapshotMeta;
 import java.io.IOException;
@@ -18,6 +19,7 @@ public final class MemoryLog implements LogView {
   final TreeSet<Long> damaged = new TreeSet<>();
 
   private long lostTerm;
+  private EntryId lostCommit = EntryId.NONE;
 
   /** So many of the newest entries need no read from the disk. */
   int inMemory = Integer.MAX_VALUE;
@@ -29,6 +31,7 @@ public final class MemoryLog implements LogView {
     copy.baseTerm = baseTerm;
     copy.damaged.addAll(damaged);
     copy.lostTerm = lostTerm;
+    copy.lostCommit = lostCommit;
     return copy;
   }
 
@@ -56,9 +59,24 @@ public final class MemoryLog implements LogView {
     lostTerm = Math.max(lostTerm, term(index));
   }
 
+  /** Notes what the files say after a loss. */
+  void distrust(long newLostTerm, EntryId commit) {
+    lostTerm = newLostTerm;
+    lostCommit = commit;
+  }
+
+  EntryId last() {
+    return new EntryId(lastIndex(), term(lastIndex()));
+  }
+
   @Override
   public long lostTerm() {
     return lostTerm;
+  }
+
+  @Override
+  public EntryId lostCommit() {
+    return lostCommit.ifAfter(last());
   }
 
   void cutTo(long index) {

@@ -144,14 +144,7 @@ class PlantedBugTest {
 
   @Test
   void aVoteThatForgetsTheLostEndOfTheLogIsCaught() {
-    Rules forgets =
-        new Rules() {
-          @Override
-          boolean coversLostEntries(long lastTerm, long lostTerm) {
-            return true;
-          }
-        };
-    assertThat(violation(forgets, 200, true)).contains("leader completeness");
+    assertThat(violation(CountedRules.without(Rule.CONDITIONAL_VOTE), 200, true)).startsWith("votes:");
   }
 
   @Test
@@ -180,14 +173,7 @@ class PlantedBugTest {
 
   @Test
   void aVoteForACandidateThatLacksACommittedEntryIsCaught() {
-    Rules comparesOnlyTheEnds =
-        new Rules() {
-          @Override
-          boolean votesCompareCommits() {
-            return false;
-          }
-        };
-    assertThat(violationAfterRollback(comparesOnlyTheEnds)).contains("votes:");
+    assertThat(violationAfterRollback(CountedRules.without(Rule.VOTE_COMPARES_COMMITS))).contains("votes:");
   }
 
   private static String violationAfterRollback(Rules rules) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.raft.Entry;
+import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryType;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.Membership;
@@ -115,21 +116,22 @@ class RestoredMajorityTest {
   }
 
   @Test
-  void aMemberThatIsAheadAndNeverCampaignsDelaysOnlyFiveElections() {
+  void aMemberThatIsAheadAndNeverCampaignsIsNotOutvotedEvenAfterItHasStopped() {
     restoreWithTheFirstMemberAhead();
     cluster.node(2).core.compareWithLeaders();
 
-    for (int election = 1; election <= 6; election++) {
-      tick(2, 10);
-      assertThat(cluster.node(2).core.status().isLeader()).isFalse();
-      if (election <= 5) {
-        cluster.stabilize();
+    for (int election = 1; election <= 20; election++) {
+      if (election == 10) {
+        cluster.isolate(List.of(1L));
       }
+      tick(2, 10);
+      cluster.stabilize();
+      tick(3, election < 10 ? 0 : 10);
+      cluster.stabilize();
+      assertThat(IDS).noneMatch(id -> cluster.node(id).core.status().isLeader());
     }
 
-    cluster.isolate(List.of(1L));
-    cluster.stabilize();
-    assertThat(cluster.node(2).core.status().isLeader()).isTrue();
+    assertThat(cluster.node(3).core.repairStatus().missingCommit()).isEqualTo(new EntryId(2, 1));
   }
 
   @Test

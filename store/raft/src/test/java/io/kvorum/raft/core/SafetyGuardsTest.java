@@ -87,13 +87,17 @@ class SafetyGuardsTest {
   }
 
   @Test
-  void aMemberThatHasLostEntriesOfATermVotesOnlyForALogOfALaterTerm() {
+  void aMemberThatHasLostEntriesGivesAFullVoteOnlyAfterItHasCaughtUpWithALeader() {
     member.durable.append(List.of(entry(4, 2), entry(5, 2)));
     member.durable.loseAfter(3);
     member.start();
 
     assertThat(votesFor(entry(4, 2), 4)).isFalse();
-    assertThat(votesFor(entry(6, 3), 5)).isTrue();
+    assertThat(votesFor(entry(6, 3), 5)).isFalse();
+
+    member.durable.append(List.of(entry(4, 3)));
+    member.start();
+    assertThat(votesFor(entry(6, 3), 6)).isTrue();
   }
 
   @Test

@@ -72,7 +72,7 @@ final class SimChurn {
   /** Switches off for good who was removed (or never got in), once nobody who stays could ask for its vote after a restart. */
   private void retire() {
     SimMember newest = newest();
-    if (newest == null) {
+    if (newest == null || !simulation.retiresMembers()) {
       return;
     }
     Membership membership = newest.core.status().membership();

@@ -1,5 +1,6 @@
 package io.kvorum.raft.core;
 
+import io.kvorum.raft.EntryId;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.Membership;
 import io.kvorum.raft.Message;
@@ -87,8 +88,13 @@ final class SimDamage {
     for (int lost = random.nextInt(30); lost > 0 && kept > member.checkpoint.index(); lost--) {
       kept -= log.term(kept - 1) == log.term(kept) ? 1 : 0;
     }
-    log.loseAfter(kept);
     HardState state = member.hardState;
+    EntryId commit =
+        new EntryId(
+            state.commit(),
+            log.term(Math.clamp(state.commit(), log.firstIndex() - 1, log.lastIndex())));
+    log.loseAfter(kept);
+    log.distrust(log.lostTerm(), commit);
     member.hardState = new HardState(state.term() + 1, 0, Math.min(state.commit(), kept));
     lostEnds++;
     simulation.restart(member);

@@ -2,18 +2,23 @@ package io.kvorum.raft.core;
 
 import io.kvorum.raft.DivergedLogException;
 import io.kvorum.raft.Entry;
+import io.kvorum.raft.EntryId;
+import io.kvorum.raft.HardState;
 import io.kvorum.raft.Membership;
 import io.kvorum.raft.Message;
 import io.kvorum.raft.SnapshotMeta;
+import io.kvorum.raft.log.SimulatedWal;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.IntUnaryOperator;
 
 /** A member of the simulator: tells the checker what it does. */
 class SimMember extends TestMember {
   final Checker checker;
+  final Membership initialMembership;
   /** Reads that were asked: what was committed then, anywhere and here. */
   private final Map<Long, long[]> reads = new HashMap<>();
   /** What the files {@code diverged} and {@code lost-data} say. */
@@ -24,6 +29,8 @@ class SimMember extends TestMember {
   boolean prefersLatestVoter = true;
   /** The leaders up to this term may have counted acknowledgements from before this member's rollback. */
   long rolledBackInTerm;
+  /** The newest committed entry that the files knew at the last restore. */
+  EntryId restoredCommit = EntryId.NONE;
   long seenCommitTerm;
   long seenLeadingTerm;
   long seenCommit;
@@ -39,6 +46,7 @@ class SimMember extends TestMember {
   SimMember(RaftConfig config, Membership membership, IntUnaryOperator jitter, Rules rules, Consumer<Message> network, Checker checker) {
     super(config, membership, jitter, rules, network);
     this.checker = checker;
+    this.initialMembership = membership;
   }
 
   void ask(long context) {
@@ -73,6 +81,41 @@ class SimMember extends TestMember {
     start();
   }
 
+  /** Takes a snapshot of both volumes of a running member, unless it cannot serve for a restore. */
+  Optional<SimRestores.Moment> snapshot() {
+    return snapshot(null);
+  }
+
+  final Optional<SimRestores.Moment> snapshot(SimulatedWal.Files files) {
+    if (!isUp() || core.parts.log.isInstalling()) {
+      return Optional.empty();
+    }
+    EntryId known = restoredCommit.max(new EntryId(applied, appliedTerm));
+    return Optional.of(new SimRestores.Moment(durable.copy(), hardState, checkpoint, known, files));
+  }
+
+  /** Whether a start on two directories of these moments can tell that they differ. */
+  boolean notices(SimRestores.Moment earlier, SimRestores.Moment later) {
+    return true;
+  }
+
+  /** Does what a start does on a data directory and a WAL of different moments. The member is down. */
+  void restore(SimRestores.Moment data, SimRestores.Moment wal, long clock) {
+    checkpoint = data.checkpoint().index() < wal.log().firstIndex() - 1 ? wal.checkpoint() : data.checkpoint();
+    durable = wal.log().copy();
+    long common = Math.min(durable.lastIndex(), data.log().lastIndex());
+    if (data.hardState().term() > wal.hardState().term()) {
+      while (common > checkpoint.index() && durable.term(common) != data.log().term(common)) {
+        durable.loseAfter(--common);
+      }
+    }
+    if (checkpoint.index() > durable.lastIndex() || durable.term(checkpoint.index()) != checkpoint.term()) {
+      durable.reset(checkpoint);
+    }
+    durable.distrust(clock, restoredCommit);
+    hardState = new HardState(clock + 1, 0, Math.min(wal.hardState().commit(), durable.lastIndex()));
+  }
+
   /** Does the background work of one tick. */
   void rest() {}
 
@@ -85,7 +128,9 @@ class SimMember extends TestMember {
     }
     if (divergence != null) {
       core.exclude(divergence, () -> {
-        checker.evidence.readmits(this);
+        if (!checker.isTermReused()) {
+          checker.evidence.readmits(this);
+        }
         divergence = null;
       });
     }
@@ -117,7 +162,7 @@ class SimMember extends TestMember {
   void onRead(Ready.ReadState state) {
     long[] committed = reads.remove(state.context());
     Checker.require(committed != null, "read " + state.context() + " was answered twice or never asked");
-    if (state.index() < 0) {
+    if (state.index() < 0 || checker.isTermReused()) {
       return;
     }
     readsAnswered++;

@@ -4,6 +4,7 @@ import io.kvorum.raft.DivergedLogException;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.LostEntriesException;
 import io.kvorum.raft.SnapshotMeta;
+import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,8 +25,8 @@ final class SimRollback {
     UNDONE,
     READMITTED,
     /**
-     * Two leaders have used one term, so no term reveals which of their entries differ, and the run
-     * ends. {@link DivergedMemberTest} has the cases that a commit index still reveals.
+     * Two leaders have used one term, so no term reveals which of their entries differ, and the
+     * checks end. {@link DivergedMemberTest} has the cases that a commit index still reveals.
      */
     UNDETECTABLE_REUSED_TERM,
     /** Only the records in the snapshot, which this model lacks, could reveal the rollback. */
@@ -35,9 +36,6 @@ final class SimRollback {
     /** A member has cut the entry that would prove the undo, or too many are excluded. */
     UNPROVABLE_UNDO
   }
-
-  /** A leader was elected for a term that has had one. */
-  static final class TermReusedException extends RuntimeException {}
 
   private record Disk(MemoryLog log, HardState hardState, SnapshotMeta checkpoint) {
     static Disk of(SimMember member) {
@@ -60,6 +58,10 @@ final class SimRollback {
   private final SplittableRandom random;
   private final List<SimMember> members;
   private final Map<SimMember, Disk> newest = new LinkedHashMap<>();
+
+  /** The exceptions with which members have stopped. */
+  final List<RuntimeException> stops = new ArrayList<>();
+
   private boolean stoppedAll;
   boolean remembers = true;
 
@@ -119,6 +121,7 @@ final class SimRollback {
 
   /** Does what a real member does when its core has thrown this. Any other exception is a bug. */
   void stopped(SimMember member, RuntimeException cause) {
+    stops.add(cause);
     if (cause instanceof DivergedLogException diverged
         && (simulation.checker.isForked() || cause.equals(member.divergence))) {
       events.add(member.divergence == null ? Event.DIVERGED : Event.DIVERGED_AGAIN);
@@ -129,6 +132,8 @@ final class SimRollback {
       events.add(Event.LOST_ENTRIES);
       simulation.crash(member);
       member.lostData = true;
+    } else if (simulation.checker.isTermReused()) {
+      simulation.crash(member);
     } else {
       throw cause;
     }

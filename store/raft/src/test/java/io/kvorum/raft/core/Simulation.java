@@ -58,6 +58,8 @@ final class Simulation {
   private final List<SimMember> members = new ArrayList<>();
   final Checker checker = new Checker(members);
   final SimRollback rollback;
+  final SimRestores restores;
+  private boolean drawsRestores;
   private final SimSizes sizes;
   private long rollbackAtEvent = -1;
   private boolean drawsRollback;
@@ -99,6 +101,7 @@ final class Simulation {
     this.damages = damages;
     this.damage = new SimDamage(this, random, members);
     this.rollback = new SimRollback(this, random, members);
+    this.restores = new SimRestores(this, random, members);
     this.sizes = new SimSizes(seed, storage == Storage.MEMORY);
     this.maxEvents = maxEvents;
     this.rules = rules;
@@ -121,6 +124,18 @@ final class Simulation {
     rollbackAtEvent = random.nextLong(maxEvents / 10, maxEvents / 2);
     churns = random.nextBoolean();
     return this;
+  }
+
+  /** Adds {@link SimRestores} to this run. */
+  Simulation withRestores() {
+    drawsRestores = true;
+    restores.begin();
+    return this;
+  }
+
+  /** A restored member may need the vote of one that was removed since, so none is switched off. */
+  boolean retiresMembers() {
+    return !drawsRestores;
   }
 
   /** A planted bug: a member that starts has forgotten that it has diverged, and compares nothing by itself. */
@@ -152,16 +167,23 @@ final class Simulation {
 
   /** Runs to the end; throws {@link Checker.Violation} when something that must hold does not. */
   void run() {
+    try {
+      runAndHeal();
+    } catch (Checker.UnknownLossException allowed) {
+      restores.result = SimRestores.Result.UNKNOWN_LOSS;
+    }
+  }
+
+  private void runAndHeal() {
     after(1_000, this::client);
     after(random.nextInt(200_000), this::fault);
-    try {
-      while (events < maxEvents) {
-        next();
-        if (events == rollbackAtEvent) {
-          rollback.begin();
-        }
+    while (events < maxEvents) {
+      next();
+      if (events == rollbackAtEvent) {
+        rollback.begin();
       }
-    } catch (SimRollback.TermReusedException undetectable) {
+    }
+    if (checker.isTermReused()) {
       rollback.events.add(SimRollback.Event.UNDETECTABLE_REUSED_TERM);
       return;
     }
@@ -221,7 +243,7 @@ final class Simulation {
     if (storage == Storage.MEMORY) {
       member = new SimMember(config, initial, random::nextInt, rules, this::send, checker);
     } else {
-      walMembers.add(new WalMember(config, initial, new Random(random.nextLong()), rules, this::send, checker, storage));
+      walMembers.add(new WalMember(config, initial, new Random(random.nextLong()), rules, this::send, checker, storage, this::now));
       member = walMembers.getLast();
     }
     member.createdAt = now;
@@ -403,7 +425,8 @@ final class Simulation {
     for (int i = 0; i < count; i++) {
       requests.add(ByteBuffer.allocate(sizes.next(member.config)).putLong(++proposals).array());
     }
-    member.core.propose(requests, 0);
+    // Only entries with a time are compared by their content.
+    member.core.propose(requests, 1 + now);
   }
 
   private void fault() {
@@ -411,7 +434,7 @@ final class Simulation {
     if (healing) {
       return;
     }
-    if (random.nextDouble() < weather.changes && !damagesFiles() && churns && !checker.isForked()) {
+    if (random.nextDouble() < (drawsRestores ? 0.5 : weather.changes) && !damagesFiles() && churns && !checker.isForked()) {
       churn.change(target());
       return;
     }
@@ -473,7 +496,7 @@ final class Simulation {
     }
     member.pausedUntil = 0;
     member.comparesWithLeaders = rollback.remembers;
-    member.prefersLatestVoter = drawsRollback;
+    member.prefersLatestVoter = drawsRollback || (drawsRestores && member.id % 2 == 0);
     member.restart();
     long incarnation = member.incarnation;
     after(random.nextInt((int) TICK), () -> tick(member, incarnation));
@@ -514,6 +537,10 @@ final class Simulation {
     long restored = now;
     long checkpointed = now;
     while (!converged()) {
+      if (now >= limit && drawsRestores && leader() == null && restores.mustWait()) {
+        restores.result = SimRestores.Result.WAITS_FOR_A_PERSON;
+        return;
+      }
       Checker.require(now < limit, "liveness: not converged " + HEAL_TICKS + " ticks after all faults healed: " + picture());
       next();
       if (damages && now - restored > 10 * TICK) {
@@ -540,7 +567,7 @@ final class Simulation {
     StringBuilder text = new StringBuilder("committed " + checker.maxCommitted());
     for (SimMember m : members) {
       text.append("\n  ").append(m.id).append(m.retired ? " retired" : m.isUp() ? " " + m.core.status() : " down");
-      text.append(m.isUp() ? " log " + m.view.firstIndex() + ".." + m.view.lastIndex() + " checkpoint " + m.checkpoint.index() : "");
+      text.append(m.isUp() ? " log " + m.view.firstIndex() + ".." + m.view.last() + " checkpoint " + m.checkpoint.index() : "");
       text.append(m.isUp() ? " " + m.core.repairStatus() + " damaged " + m.view.damaged : "");
     }
     return text.toString();

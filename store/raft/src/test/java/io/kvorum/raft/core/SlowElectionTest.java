@@ -133,6 +133,7 @@ class SlowElectionTest {
               ranges.add(range);
               return 0;
             },
+            Rules.RAFT,
             () -> {});
     for (int i = 0; i < 6; i++) {
       roles.becomeCandidate(1);

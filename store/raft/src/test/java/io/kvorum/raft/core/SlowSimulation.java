@@ -72,6 +72,10 @@ final class SlowSimulation {
   private long entriesSent;
 
   SlowSimulation(long seed, Environment environment) {
+    this(seed, environment, Rules.RAFT);
+  }
+
+  SlowSimulation(long seed, Environment environment, Rules rules) {
     this.environment = environment;
     random = new SplittableRandom(seed);
     boolean narrow = environment == Environment.NARROW_LINKS;
@@ -84,8 +88,7 @@ final class SlowSimulation {
     var membership = new Membership(voters, new TreeSet<>());
     for (long id : voters) {
       var config = new RaftConfig(id, 10, 1, ENTRY_BYTES, 16 * ENTRY_BYTES, 512, 1 << 20, 1 << 20);
-      var member =
-          new SimMember(config, membership, random::nextInt, Rules.RAFT, this::send, checker);
+      var member = new SimMember(config, membership, random::nextInt, rules, this::send, checker);
       var disk = new Disk();
       disk.syncMillis =
           environment == Environment.UNEQUAL_DISKS ? slowestSync >> random.nextInt(5) : slowestSync;

@@ -15,8 +15,10 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /**
  * A simulated member whose core runs on the real WAL, which it calls in the order of {@code
@@ -47,11 +49,12 @@ final class WalMember extends SimMember {
       Rules rules,
       Consumer<Message> network,
       Checker checker,
-      Simulation.Storage storage) {
+      Simulation.Storage storage,
+      LongSupplier clock) {
     super(config, membership, random::nextInt, rules, network, checker);
     this.random = random;
     this.storage = storage;
-    this.wal = new SimulatedWal(random, () -> checkpoint.index());
+    this.wal = new SimulatedWal(random, () -> checkpoint.index(), clock);
     recover();
   }
 
@@ -84,6 +87,31 @@ final class WalMember extends SimMember {
       log.append(new HardState(checkpoint.term(), 0, Math.max(index, state.commit())), List.of());
       log.sync();
     }
+  }
+
+  @Override
+  Optional<SimRestores.Moment> snapshot() {
+    if (!isUp() || wal.isDamaged()) {
+      return Optional.empty();
+    }
+    // The real log is cut at other places than its model.
+    durable.cutTo(Math.min(log.firstIndex() - 1, durable.lastIndex()));
+    return snapshot(wal.snapshot());
+  }
+
+  @Override
+  boolean notices(SimRestores.Moment earlier, SimRestores.Moment later) {
+    return later.files().hasAppliedBeyond(earlier.files());
+  }
+
+  @Override
+  void restore(SimRestores.Moment data, SimRestores.Moment wal, long clock) {
+    // A store that the WAL does not continue is replaced by a peer's.
+    boolean continued = data.checkpoint().index() >= wal.log().firstIndex() - 1;
+    checkpoint = continued ? data.checkpoint() : wal.checkpoint();
+    hardState = HardState.EMPTY;
+    promisedIndex = 0;
+    this.wal.restore(data.files(), wal.files());
   }
 
   private void checkPromises() {

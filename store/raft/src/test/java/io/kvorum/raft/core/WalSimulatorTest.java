@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.kvorum.raft.core.Simulation.Storage;
 import io.kvorum.raft.log.SimulatedWal.Event;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.logging.Level;
@@ -43,7 +44,7 @@ class WalSimulatorTest {
 
   @Test
   void damagedFilesAreSalvagedAndNeverRefused() {
-    simulate(true, Event.values());
+    simulate(true, EnumSet.range(Event.KILL, Event.FINISHED_REPAIR).toArray(Event[]::new));
   }
 
   @Test

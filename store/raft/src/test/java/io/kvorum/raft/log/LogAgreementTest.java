@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.files.WriteGuard;
+import io.kvorum.raft.EntryId;
 import io.kvorum.raft.HardState;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -16,6 +17,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Neither intact files that disagree nor a passing error is damage. */
@@ -92,6 +94,7 @@ final class LogAgreementTest {
       try (SegmentedLog log = open("b")) {
         assertThat(log.hardState()).isEqualTo(new HardState(3, 0, 1));
         assertThat(log.lostTerm()).isEqualTo(2);
+        assertThat(log.lostCommit()).isEqualTo(new EntryId(1 + later, 2));
         assertThat(log.last()).isEqualTo(new SegmentedLog.Position(1, 1));
         assertThat(LogFixture.all(log)).hasSize(1);
       }
@@ -102,6 +105,67 @@ final class LogAgreementTest {
     try (SegmentedLog log = open("a")) {
       assertThat(log.hardState().term()).isEqualTo(4);
       assertThat(LogFixture.all(log)).hasSize(1 + later);
+      assertThat(log.lostCommit()).isEqualTo(EntryId.NONE);
+    }
+  }
+
+  /** Each start is in the same boot, on a directory with this inode. */
+  private StateCopyOptions copyAt(long inode, long nowMillis) {
+    var place = new StateCopyOptions.Place(1, inode);
+    return new StateCopyOptions(home.resolve("a.state"), inode, false, place, nowMillis);
+  }
+
+  private SegmentedLog open(StateCopyOptions copy) throws IOException {
+    return SegmentedLog.open(home.resolve("a"), LogOptions.defaults(), LogVolume.UNLIMITED, copy);
+  }
+
+  /** Leaves a state copy that is one applied entry older than the WAL. */
+  private void rollBackTheStateCopy() throws IOException {
+    try (SegmentedLog log = open(copyAt(1, 0))) {
+      for (long index = 1; index <= 2; index++) {
+        copy("a.state", "older");
+        log.append(new HardState(7, 1, index - 1), entries(7, index, index, 10));
+        log.sync();
+        log.committed(index, 7);
+      }
+    }
+    copy("older", "a.state");
+  }
+
+  @Test
+  void aLaggingMarkProvesARestoreInACopyButNotAfterAPowerCut() throws IOException {
+    rollBackTheStateCopy();
+    var rebooted = new StateCopyOptions.Place(2, 1);
+    var afterPowerCut = new StateCopyOptions(home.resolve("a.state"), 2, false, rebooted, 0);
+    assertThat(new LogAgreement(home.resolve("a"), afterPowerCut).olderCopy()).isEmpty();
+    assertThat(new LogAgreement(home.resolve("a"), copyAt(2, 0)).olderCopy()).isPresent();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"5000,5000", "3,1048583"})
+  void aRestoreIsRememberedInATermAboveAllThatMayBeForgotten(long nowMillis, long lostTerm)
+      throws IOException {
+    rollBackTheStateCopy();
+    assertThat(new LogAgreement(home.resolve("a"), copyAt(2, nowMillis)).distrust()).isTrue();
+    for (int start = 0; start < 3; start++) {
+      try (SegmentedLog log = open(copyAt(2, 9_000_000))) {
+        assertThat(log.lostTerm()).isEqualTo(lostTerm);
+        assertThat(log.hardState()).isEqualTo(new HardState(lostTerm + 1, 0, 2));
+      }
+    }
+  }
+
+  @Test
+  void aWholeLogThatLacksAnAppliedEntryKnowsThatItsEndIsLost() throws IOException {
+    write("a", 1, 1);
+    copy(file("a", 1), "older");
+    copy("a.state", "older.state");
+    write("a", 1, 1);
+    copy("older", file("a", 1));
+    copy("older.state", "a.state");
+    try (SegmentedLog log = open("a")) {
+      assertThat(log.lostCommit()).isEqualTo(new EntryId(2, 1));
+      assertThat(log.lostTerm()).isEqualTo(1);
     }
   }
 

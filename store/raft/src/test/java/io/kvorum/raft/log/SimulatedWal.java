@@ -2,11 +2,14 @@ package io.kvorum.raft.log;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.function.LongSupplier;
 
 /**
@@ -29,7 +32,22 @@ public final class SimulatedWal {
     SALVAGE,
     LOST_END,
     REWRITTEN_COPY,
-    FINISHED_REPAIR
+    FINISHED_REPAIR,
+    OLDER_WAL,
+    OLDER_DATA_DIRECTORY
+  }
+
+  /** A snapshot of the WAL directory and of the state copy, with their page cache. */
+  public static final class Files {
+    private final Map<Path, byte[]> wal = new TreeMap<>();
+    private byte[] copy;
+    private long applied;
+    private long lastIndex;
+
+    /** Whether the WAL directory shows that an entry was applied which the other one lacks. */
+    public boolean hasAppliedBeyond(Files earlier) {
+      return applied > earlier.lastIndex;
+    }
   }
 
   /** Work on the log. */
@@ -42,13 +60,16 @@ public final class SimulatedWal {
   private final LogVolume volume;
   private final List<Event> events = new ArrayList<>();
   private FaultDisk disk = new FaultDisk().singleThreaded();
+  private final LongSupplier clock;
   private long bootId = 1;
+  private long inode = 1;
   private SegmentedLog log;
   private boolean walDamaged;
   private boolean copyDamaged;
 
-  public SimulatedWal(Random random, LongSupplier checkpointIndex) {
+  public SimulatedWal(Random random, LongSupplier checkpointIndex, LongSupplier clock) {
     this.random = random;
+    this.clock = clock;
     this.volume = new LogVolume(Long.MAX_VALUE, () -> false, checkpointIndex, () -> 0);
     this.options =
         LogOptions.defaults()
@@ -93,11 +114,68 @@ public final class SimulatedWal {
     } else if (agreement.reach(checkpointIndex).droppedIndex() > checkpointIndex) {
       throw new AssertionError("a crash was taken for an older data directory");
     }
+    boolean olderWal = agreement.requireSameLog().older().isPresent();
+    if (olderWal || agreement.olderCopy().isPresent()) {
+      if (!walDamaged) {
+        throw new AssertionError("a crash was taken for a restore");
+      }
+      events.add(olderWal ? Event.OLDER_WAL : Event.OLDER_DATA_DIRECTORY);
+      agreement.distrust();
+    }
     log = SegmentedLog.open(DIRECTORY, options.withDisk(disk), volume, copyOptions());
   }
 
   private StateCopyOptions copyOptions() {
-    return new StateCopyOptions(COPY, bootId);
+    // A power cut changes only the id of the page cache, so that any snapshot counts as a copy.
+    return new StateCopyOptions(
+        COPY,
+        (bootId << 16) + inode,
+        false,
+        new StateCopyOptions.Place(1, inode),
+        clock.getAsLong());
+  }
+
+  public Files snapshot() {
+    Files files = new Files();
+    try {
+      for (String name : disk.list(DIRECTORY)) {
+        files.wal.put(DIRECTORY.resolve(name), read(DIRECTORY.resolve(name)));
+      }
+      files.copy = read(COPY);
+      files.lastIndex = log.durableIndex();
+      files.applied = CommitMark.read(disk, DIRECTORY).index();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return files;
+  }
+
+  private byte[] read(Path file) throws IOException {
+    try (DiskFile opened = disk.open(file, false)) {
+      ByteBuffer bytes = ByteBuffer.allocate((int) opened.size());
+      opened.read(bytes, 0);
+      return bytes.array();
+    }
+  }
+
+  /** Replaces the disk of a stopped member by one with directories from these snapshots. */
+  public void restore(Files data, Files wal) {
+    disk = new FaultDisk().singleThreaded();
+    Map<Path, byte[]> files = new TreeMap<>(wal.wal);
+    files.put(COPY, data.copy);
+    try {
+      for (var file : files.entrySet()) {
+        try (DiskFile created = disk.create(file.getKey())) {
+          created.write(ByteBuffer.wrap(file.getValue()), 0);
+          created.force();
+        }
+        disk.syncDirectory(file.getKey().getParent());
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    inode++;
+    walDamaged = true;
   }
 
   /** Does a part of the work, or all of it. The caller must call {@link #crash} next. */
