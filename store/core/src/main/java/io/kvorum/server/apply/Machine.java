@@ -39,6 +39,9 @@ import java.util.concurrent.CompletableFuture;
 public final class Machine implements StateMachine {
   private static final long CHECKPOINT_LOG_BYTES = 64L << 20;
 
+  /** A cluster that has lost writes skips so many revisions. Using them up takes a day at more than 11,000 writes a second. */
+  public static final long SKIPPED_REVISIONS = 1_000_000_000;
+
   /** When the responses of a batch take more heap than this, the batch ends early so that they can be sent. */
   private static final long OUTCOME_BYTES_MAX = 4L << 20;
 
@@ -289,6 +292,22 @@ public final class Machine implements StateMachine {
       throw new IllegalArgumentException("a checkpoint at " + appliedPosition.index() + " of a state at " + appliedIndex);
     }
     return parts.leases().serializeWith(save(parts.allButLeases()));
+  }
+
+  /**
+   * Skips revisions and compacts the history, as a restore does. Only before consensus starts. A standby keeps the revisions of its source, which has the lost writes.
+   */
+  public void skipRevisions() {
+    if (!parts.standby().get().getActive()) {
+      new SourceRowWriter(writes, parts.leases()).skipTo(writes.revision() + SKIPPED_REVISIONS);
+      times.moveTo(writes.revision());
+      endBatch(appliedIndex);
+    }
+  }
+
+  /** The newest revision. Raft thread. */
+  public long revision() {
+    return writes.revision();
   }
 
   /** The state beside the history, as a checkpoint carries it. Raft thread. */

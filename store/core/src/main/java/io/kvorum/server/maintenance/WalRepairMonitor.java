@@ -2,11 +2,14 @@ package io.kvorum.server.maintenance;
 
 import static io.kvorum.server.maintenance.RepairLog.Part.WAL;
 
+import io.kvorum.raft.EntryId;
 import io.kvorum.raft.RepairStatus;
 import io.kvorum.raft.log.LogCorruptException;
 import io.kvorum.raft.log.LogScrubber;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.server.duty.Duties;
+import io.kvorum.server.logging.Log;
+import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Supplier;
@@ -18,6 +21,7 @@ import java.util.function.Supplier;
  * that scrubbing averages at most 64 KiB a second.
  */
 public final class WalRepairMonitor {
+  private static final Log LOG = Log.of(WalRepairMonitor.class);
   private static final long CHECK_MILLIS = 200;
   private static final long LIST_MILLIS = 2_000;
   private static final long STEP_BYTES = 1 << 20;
@@ -36,6 +40,8 @@ public final class WalRepairMonitor {
   // After the constructor, only the timer's thread uses these fields.
   private Optional<LogCorruptException> reported = Optional.empty();
   private RepairStatus previous = RepairStatus.NONE;
+  private EntryId reportedCommit = EntryId.NONE;
+  private boolean wasInDoubt;
   private int unchangedChecks;
   private long reportedBytes;
   private int reportedCopyRepairs;
@@ -76,12 +82,18 @@ public final class WalRepairMonitor {
     return bytes < 0 ? passPauseMillis : STEP_PAUSE_MILLIS;
   }
 
-  private void check(RepairStatus status) {
+  private void check(RepairStatus status) throws IOException {
     reportDamage(status);
     unchangedChecks = status.equals(previous) ? unchangedChecks + 1 : 0;
     previous = status;
     if (reported.isPresent() && unchangedChecks >= WAITING_CHECKS) {
       reasonToWait(status).ifPresent(why -> repairs.waiting(WAL, name(reported.get()), why));
+    }
+    if (unchangedChecks >= WAITING_CHECKS && status.missingCommit().isAfter(reportedCommit)) {
+      // This member's own files may be intact, so it may have no repair that says why it waits.
+      log.reportCommit(status.missingCommit());
+      reportedCommit = status.missingCommit();
+      LOG.warn("this member waits for committed entries", "reason", missing(reportedCommit));
     }
     for (; reportedCopyRepairs < log.copyRepairs(); reportedCopyRepairs++) {
       repairs.repaired(WAL, copyName, "rewritten from the WAL", 0);
@@ -94,15 +106,19 @@ public final class WalRepairMonitor {
       return;
     }
     if (reported.isPresent()) {
-      String how = "set the damaged files aside after a checkpoint covered them";
+      String how =
+          wasInDoubt
+              ? "caught up with a leader that has all entries which were known to be committed"
+              : "set the damaged files aside after a checkpoint covered them";
       repairs.repaired(WAL, name(reported.get()), how, status.fetchedBytes() - reportedBytes);
       reportedBytes = status.fetchedBytes();
     }
     damage.ifPresent(found -> repairs.found(WAL, name(found), found.getMessage()));
     reported = damage;
+    wasInDoubt = log.lostTerm() != 0;
   }
 
-  private static Optional<String> reasonToWait(RepairStatus status) {
+  private Optional<String> reasonToWait(RepairStatus status) {
     if (status.missingIndex() != 0) {
       return Optional.of(
           "no peer has supplied entry "
@@ -110,13 +126,26 @@ public final class WalRepairMonitor {
               + ", so this member cannot apply it or lead. Start the other members, and upgrade"
               + " those that are older than 0.5.0");
     }
+    if (!status.missingCommit().equals(EntryId.NONE)) {
+      return Optional.of(missing(status.missingCommit()));
+    }
     if (status.lostTerm() != 0) {
       return Optional.of(
-          "this member may have lost acknowledged entries of term "
-              + status.lostTerm()
-              + ", so an election needs a majority of the others, or all voters. Start them");
+          "this member may have lost acknowledged entries, so an election needs a majority of the"
+              + " others, or all voters. Start them, and also the learners and a member that is"
+              + " being added. If one is lost for good, see docs/troubleshooting.md");
     }
     return Optional.empty();
+  }
+
+  private String missing(EntryId commit) {
+    return ("this member lacks the committed entries %d to %d. Start all voters. If none has them,"
+            + " put a newer WAL directory back on one, or accept their loss with"
+            + " --force-new-cluster (docs/troubleshooting.md). This member's WAL is in %s")
+        .formatted(
+            Math.min(log.lastIndex() + 1, commit.index()),
+            commit.index(),
+            log.files().getLast().getParent());
   }
 
   private static String name(LogCorruptException damage) {

@@ -1,5 +1,6 @@
 package io.kvorum.server.runtime;
 
+import io.kvorum.raft.EntryId;
 import io.kvorum.raft.LogView;
 import io.kvorum.raft.SnapshotMeta;
 import io.kvorum.raft.log.LogCorruptException;
@@ -32,6 +33,7 @@ import java.util.Random;
  * <ol>
  *   <li>Every entry of the log is applied, committed or not: what was acknowledged is among them, and which it was nobody can tell any more. An end that cannot be
  *       read, as in a copy of a running member, is dropped and reported.
+ *   <li>If the member knows that writes are lost, or that they may be, it skips revisions and compacts, as a restore does. Its WAL is then set aside.
  *   <li>The membership becomes this member alone, and the history gets a new id.
  *   <li>A checkpoint makes that durable. A crash before leaves the old cluster; one after it the new.
  *   <li>The log begins anew behind the checkpoint: its entries tell of the old members, and a member that joins and replayed them would count those. A crash
@@ -116,12 +118,16 @@ final class ForcedCluster {
     int before = members.view().members().size();
     long index = machine.appliedIndex();
     long term = index <= last ? log.term(index) : checkpointTerm;
-    if (endLost || log.lostTerm() != 0) {
+    EntryId missing = log.missingCommit();
+    boolean losesWrites = endLost || log.lostTerm() != 0 || !missing.equals(EntryId.NONE);
+    if (losesWrites) {
       LOG.warn(
           "the forced start drops the end of the WAL, which is missing or damaged; those writes are lost, even if they were acknowledged",
-          "last-kept-index", index, "dropped-entries", Math.max(0, last - index), "more-may-be-lost", log.lostTerm() != 0);
+          "last-kept-index", index, "dropped-entries", Math.max(0, Math.max(last, missing.index()) - index), "more-may-be-lost", log.lostTerm() != 0 || !endLost,
+          "last-kept-revision", machine.revision());
     }
     if (endLost) {
+      log.reportCommit(new EntryId(last, log.term(last)));
       // A start that is repeated after a crash must be able to read the log.
       machine.checkpoint(new SnapshotMeta(index, term, members.view().membership()));
       log.replace(index, term);
@@ -131,12 +137,20 @@ final class ForcedCluster {
     } catch (DataDirectory.RefusedException refused) {
       throw new StartException("data directory refused", refused.getMessage());
     }
+    if (losesWrites) {
+      machine.skipRevisions();
+    }
     members.forceSingle(historyId);
     SnapshotMeta standing = machine.checkpoint(new SnapshotMeta(index, term, members.view().membership()));
-    log.reset(index, term);
+    log.acceptLostEntries();
+    if (losesWrites) {
+      log.replace(index, term);
+    } else {
+      log.reset(index, term);
+    }
     members.recordForceSettings(usedSettings);
     machine.checkpoint(standing);
-    LOG.warn("forced a new cluster of this member alone", "members-before", before, "index", index);
+    LOG.warn("forced a new cluster of this member alone", "members-before", before, "index", index, "revision", machine.revision());
     return standing;
   }
 

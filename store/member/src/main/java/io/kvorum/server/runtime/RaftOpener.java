@@ -93,7 +93,6 @@ record RaftOpener(
               checkpointTerm,
               history,
               guard.usedSettings());
-      log.acceptLostEntries();
       lostData.forced();
       return alone;
     }

@@ -18,6 +18,7 @@ import io.kvorum.protocol.v1.PromoteResponse;
 import io.kvorum.protocol.v1.StandbyGrpc;
 import io.kvorum.protocol.v1.StandbyStatusRequest;
 import io.kvorum.protocol.v1.StandbyStatusResponse;
+import io.kvorum.server.apply.Machine;
 import io.kvorum.server.base.FeatureLevel;
 import io.kvorum.server.lease.LeaseService;
 import io.kvorum.server.logging.Log;
@@ -39,9 +40,6 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
   private static final Log LOG = Log.of(StandbyService.class);
   private static final long QUIET_MILLIS_DEFAULT = 1_000;
   private static final long QUIET_MILLIS_MAX = 600_000;
-
-  /** A source would need a day at more than 11,000 writes a second to issue these. */
-  private static final long SKIPPED_REVISIONS = 1_000_000_000;
 
   private final StandbySupervisor standby;
   private final LocalCluster local;
@@ -111,7 +109,7 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
           "it has not finished loading a snapshot of its source, so it has no consistent data");
     }
     if (request.getForce() && local.supports(FeatureLevel.STAGED_SEEDS)) {
-      local.propose(StandbyRequest.newBuilder().setPromoteAndSkip(SKIPPED_REVISIONS));
+      local.propose(StandbyRequest.newBuilder().setPromoteAndSkip(Machine.SKIPPED_REVISIONS));
     } else if (request.getForce()) {
       local.propose(
           StandbyRequest.newBuilder().setPromote(StandbyPromotion.newBuilder().setForce(true)));

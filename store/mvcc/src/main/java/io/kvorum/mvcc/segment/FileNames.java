@@ -3,6 +3,7 @@ package io.kvorum.mvcc.segment;
 /** Names in the store's directory. Files that end in one of these and that the manifest does not name are rubbish. */
 final class FileNames {
   static final String MANIFEST = "MANIFEST";
+  static final String ACTIVE = "active-";
   static final String DATA = ".seg";
   static final String SIDE = ".side";
   static final String TEMPORARY = ".tmp";

@@ -101,7 +101,7 @@ final class SegmentFiles {
     guarded.check();
     guarded.makeRoom(size.fileBytesEstimate());
     long number = nextNumber.getAndIncrement();
-    Path path = directory.resolve("active-" + number + FileNames.DATA);
+    Path path = directory.resolve(FileNames.ACTIVE + number + FileNames.DATA);
     try {
       return ActiveSegment.create(path, number, size, allocator, repairer, segment -> free(segment, path, null), () -> guarded.delete(path));
     } catch (NoSuchFileException deleted) {
@@ -138,7 +138,7 @@ final class SegmentFiles {
   private Segment store(ActiveSegment active, RecordStream.Identity identity) throws IOException {
     Segment unsealed = active.segment();
     Path data = active.file().path();
-    Path side = directory.resolve("active-" + active.number() + FileNames.SIDE + FileNames.TEMPORARY);
+    Path side = directory.resolve(FileNames.ACTIVE + active.number() + FileNames.SIDE + FileNames.TEMPORARY);
     guarded.check();
     long dataBytes = VersionTable.write(unsealed, data, active.usedBytes());
     SideFileWriter.Written written = new SideFileWriter(active.table(), unsealed.bytes()).write(side, active.size(), active.mapBytes());

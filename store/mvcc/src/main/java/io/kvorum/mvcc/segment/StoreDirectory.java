@@ -68,6 +68,16 @@ public final class StoreDirectory {
     ManifestFile.syncDirectory(damaged);
   }
 
+  /** Sets aside the segments that were not sealed, which a start would delete. */
+  public static void setAsideUnsealed(Path directory, WriteGuard guard) throws IOException {
+    List<Path> unsealed =
+        CheckedFiles.list(directory).stream()
+            .filter(file -> file.getFileName().toString().startsWith(FileNames.ACTIVE))
+            .toList();
+    guard.check();
+    new SetAside(directory, InstantSource.system()).moveAll(unsealed);
+  }
+
   /** Deletes the segments of a store that is being replaced. Its manifest still names the peers. */
   public static void deleteSegments(Path directory, WriteGuard guard) throws IOException {
     for (Path file : segmentFiles(directory)) {

@@ -6,6 +6,7 @@ import io.kvorum.client.LimitedInput;
 import io.kvorum.client.PointInTime;
 import io.kvorum.files.CheckedFiles;
 import io.kvorum.protocol.internal.MachineState;
+import io.kvorum.server.apply.Machine;
 import io.kvorum.server.auth.RootPassword;
 import io.kvorum.server.backup.DiskFullErrors;
 import io.kvorum.server.backup.ForkCheck;
@@ -47,7 +48,7 @@ import picocli.CommandLine.Option;
       "Run it for each member of the new cluster with the same arguments except --name and --initial-advertise-peer-urls, or run it for one member and let the others join."
     })
 public final class RestoreCommand extends RepositoryCommand {
-  private static final long DEFAULT_BUMP = 1_000_000_000;
+  private static final long DEFAULT_BUMP = Machine.SKIPPED_REVISIONS;
 
   private static final String NOTE = "restored";
 

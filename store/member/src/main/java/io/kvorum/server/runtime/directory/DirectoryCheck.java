@@ -146,7 +146,20 @@ public final class DirectoryCheck {
     }
   }
 
-  static String olderStore(long index, DataDirectory directory, LogAgreement.Reach reach) {
+  /** Returns the evidence that the WAL has dropped entries which the checkpoint lacks. */
+  static Optional<String> olderStore(DataDirectory directory, LogAgreement agreement)
+      throws IOException {
+    Optional<RevisionLog.Manifest> checkpoint = readCheckpoint(directory.store());
+    if (checkpoint.isEmpty()) {
+      return Optional.empty();
+    }
+    long index = checkpoint.get().index();
+    LogAgreement.Reach reach = agreement.reach(index);
+    return Optional.of(olderStore(index, directory, reach))
+        .filter(_ -> reach.droppedIndex() > index);
+  }
+
+  private static String olderStore(long index, DataDirectory directory, LogAgreement.Reach reach) {
     return "the checkpoint, which ends at entry %d, is older than the WAL in %s, which begins after entry %d"
         .formatted(index, directory.log(), reach.droppedIndex());
   }

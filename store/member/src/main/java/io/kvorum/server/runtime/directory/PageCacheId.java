@@ -1,5 +1,6 @@
 package io.kvorum.server.runtime.directory;
 
+import io.kvorum.raft.log.StateCopyOptions.Place;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -19,12 +20,27 @@ final class PageCacheId {
   static long of(Path directory) {
     try {
       Object mount = mount(directory);
-      String id = Files.readString(BOOT_ID) + mount + DirectoryLock.inode(directory);
-      UUID digest = UUID.nameUUIDFromBytes(id.getBytes(StandardCharsets.UTF_8));
-      return digest.getLeastSignificantBits() & Long.MAX_VALUE;
+      return hash(Files.readString(BOOT_ID) + mount + DirectoryLock.inode(directory));
     } catch (IOException | UnsupportedOperationException unknown) {
       return 0;
     }
+  }
+
+  /**
+   * The inode counts without its device, whose number can change when a volume is attached again.
+   */
+  static Place placeOf(Path directory) {
+    try {
+      return new Place(
+          hash(Files.readString(BOOT_ID)), (Long) Files.getAttribute(directory, "unix:ino"));
+    } catch (IOException | UnsupportedOperationException unknown) {
+      return Place.UNKNOWN;
+    }
+  }
+
+  private static long hash(String id) {
+    UUID digest = UUID.nameUUIDFromBytes(id.getBytes(StandardCharsets.UTF_8));
+    return digest.getLeastSignificantBits() & Long.MAX_VALUE;
   }
 
   /**

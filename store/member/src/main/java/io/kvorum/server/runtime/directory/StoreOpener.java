@@ -6,7 +6,6 @@ import io.kvorum.files.FileErrors;
 import io.kvorum.files.PrivateFiles;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
-import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.StoreCorruptException;
 import io.kvorum.mvcc.segment.StoreDirectory;
 import io.kvorum.mvcc.segment.StoreSurvey;
@@ -46,7 +45,8 @@ import java.util.stream.Stream;
  * forgets nothing that it has acknowledged.
  *
  * <ol>
- *   <li>{@link StoreChecks} refuses intact files that disagree.
+ *   <li>{@link StoreChecks} refuses intact files that disagree, and {@link RollbackCheck} notes a
+ *       restore.
  *   <li>The peers in the {@link PeerUrlsFile} and in the manifest are asked for the current
  *       members. Without a manifest, those of the genesis and the flags are asked too. Without any
  *       peer, the start is refused.
@@ -103,6 +103,8 @@ public final class StoreOpener {
   public MvccStore open(MvccOptions options, Optional<StoreDamagedException> earlier)
       throws IOException, StartException {
     new StoreChecks(config, directory, genesis, identity).run();
+    new RollbackCheck(directory, genesis)
+        .run(ForceGuard.of(config.cluster(), genesis.memberId(), directory).isFirstUse());
     deleteStaging();
     setAside.makeRoom(0);
     try {
@@ -130,16 +132,10 @@ public final class StoreOpener {
 
   /** {@link DirectoryCheck} has refused such a store unless the WAL is proven to be its own. */
   private void requireContinued() throws IOException {
-    Optional<RevisionLog.Manifest> checkpoint = DirectoryCheck.readCheckpoint(directory.store());
-    if (checkpoint.isEmpty()) {
-      return;
-    }
-    long index = checkpoint.get().index();
-    var reach =
-        new LogAgreement(directory.log(), WalDamage.stateCopy(directory.member())).reach(index);
-    if (reach.droppedIndex() > index) {
-      throw new StoreCorruptException(
-          directory.store(), DirectoryCheck.olderStore(index, directory, reach));
+    var agreement = new LogAgreement(directory.log(), WalDamage.stateCopy(directory.member()));
+    Optional<String> older = DirectoryCheck.olderStore(directory, agreement);
+    if (older.isPresent()) {
+      throw new StoreCorruptException(directory.store(), older.get());
     }
   }
 

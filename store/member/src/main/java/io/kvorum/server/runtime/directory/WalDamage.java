@@ -29,7 +29,11 @@ public final class WalDamage {
 
   public static StateCopyOptions stateCopy(Path memberDirectory, boolean forced) {
     return new StateCopyOptions(
-        memberDirectory.resolve(STATE_COPY), PageCacheId.of(memberDirectory), forced);
+        memberDirectory.resolve(STATE_COPY),
+        PageCacheId.of(memberDirectory),
+        forced,
+        PageCacheId.placeOf(memberDirectory),
+        forced ? 0 : System.currentTimeMillis());
   }
 
   /** Explains why a start cannot read an entry, or throws the cause if that is no damage. */

@@ -11,6 +11,7 @@ import io.kvorum.mvcc.segment.ReadOnlyRevisionLog;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
+import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.raft.log.ReadOnlyLog;
 import io.kvorum.server.base.Await;
 import io.kvorum.server.base.FileTrees;
@@ -44,6 +45,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Three members come back from snapshots of their six volumes that were taken at different times.
@@ -74,9 +78,15 @@ final class VolumeSnapshotsTest {
     }
   }
 
-  private Server open(int member, int candidate) throws Exception {
+  private Server open(int member, int candidate, String... more) throws Exception {
     String cluster =
         ALL.stream().map(m -> "m" + m + "=" + peerUrls.get(m)).collect(Collectors.joining(","));
+    List<String> flags = new ArrayList<>(List.of(more));
+    flags.add("--wal-dir=" + home.resolve("wal" + member));
+    flags.add("--max-wals=" + maxWals);
+    flags.add("--heartbeat-interval=20");
+    flags.add("--election-timeout=" + (member == candidate ? 500 : 50_000));
+    flags.add("--initial-election-tick-advance=" + (member == candidate));
     return Server.start(
         MemberFlags.config(
             "m" + member,
@@ -84,11 +94,13 @@ final class VolumeSnapshotsTest {
             clientUrls.get(member),
             peerUrls.get(member),
             cluster,
-            "--wal-dir=" + home.resolve("wal" + member),
-            "--max-wals=" + maxWals,
-            "--heartbeat-interval=20",
-            "--election-timeout=" + (member == candidate ? 500 : 50_000),
-            "--initial-election-tick-advance=" + (member == candidate)));
+            flags.toArray(String[]::new)));
+  }
+
+  /** A cluster with a leader serves within a few of the candidate's election timeouts. */
+  private void assertNoLeader(int candidate) {
+    assertThatThrownBy(() -> running.get(candidate).serving().get(3, SECONDS))
+        .isInstanceOf(TimeoutException.class);
   }
 
   private void serve() throws Exception {
@@ -133,11 +145,14 @@ final class VolumeSnapshotsTest {
   }
 
   private int get(int member) {
+    return Integer.parseInt(range(member, 0).getKvs(0).getValue().toStringUtf8());
+  }
+
+  private RangeResponse range(int member, long revision) {
     ManagedChannel channel = channel(member);
     try {
-      var range = RangeRequest.newBuilder().setKey(KEY).build();
-      var found = KVGrpc.newBlockingStub(channel).withDeadlineAfter(40, SECONDS).range(range);
-      return Integer.parseInt(found.getKvs(0).getValue().toStringUtf8());
+      var range = RangeRequest.newBuilder().setKey(KEY).setRevision(revision).build();
+      return KVGrpc.newBlockingStub(channel).withDeadlineAfter(40, SECONDS).range(range);
     } finally {
       channel.shutdownNow();
     }
@@ -258,14 +273,92 @@ final class VolumeSnapshotsTest {
       for (int i = 0; i < VOLUMES.size(); i++) {
         restore(VOLUMES.get(i), order.get(i));
       }
-      serve();
-      int value = get(0);
-      assertThat(value)
-          .isGreaterThanOrEqualTo(
-              Collections.max(List.of(order.get(1), order.get(3), order.get(5))));
-      assertThat(List.of(get(1), get(2))).containsOnly(value);
+      int latest = order.indexOf(5);
+      int candidate = memberWithMostEntries();
+      if (VOLUMES.get(latest).startsWith("data") && !hasCheckpointOfMoment5(latest / 2)) {
+        // Only the data directory knows of the last write, so a person must bring its WAL.
+        start(candidate, ALL);
+        assertNoLeader(candidate);
+        stop(latest / 2);
+        restore(VOLUMES.get(latest + 1), 5);
+        start(latest / 2, List.of(latest / 2));
+        awaitServing();
+      } else {
+        serve();
+      }
+      assertThat(ALL.stream().map(this::get)).containsOnly(5);
       stopAll();
     }
+  }
+
+  private boolean hasCheckpointOfMoment5(int member) throws IOException {
+    Path store = home.resolve("data" + member + "/member/store");
+    return ReadOnlyRevisionLog.readCheckpoint(store).index()
+        >= ReadOnlyLog.open(home.resolve("wal" + member + "-5")).lastIndex();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0,1", "1,0"})
+  void aRestoredMemberElectsNoLaggingPeerEvenAfterARestart(int dataMoment, int walMoment)
+      throws Exception {
+    serve();
+    snapshot(0);
+    snapshot(1);
+    // The peer's log ends in a later term than any that the snapshots know.
+    stopAll();
+    serve();
+    snapshot(2);
+    snapshot(3);
+    stopAll();
+    restore("data1", dataMoment);
+    restore("wal1", walMoment);
+    restore("data2", 2);
+    restore("wal2", 2);
+
+    start(2, List.of(1, 2));
+    assertNoLeader(2);
+    stop(1);
+    start(2, List.of(1));
+    assertNoLeader(2);
+
+    start(0, List.of(0));
+    awaitServing();
+    assertThat(ALL.stream().map(this::get)).containsOnly(3);
+  }
+
+  /** Only member 0 has files that show the loss. The others hear of it. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void aForcedStartAcceptsALossAsARestoreDoes(int survivor) throws Exception {
+    serve();
+    snapshot(0);
+    snapshot(1);
+    long seen = range(0, 0).getHeader().getRevision();
+    stopAll();
+    for (String volume : VOLUMES) {
+      restore(volume, volume.equals("data0") ? 1 : 0);
+    }
+    start(survivor, List.of(0, 1));
+    assertNoLeader(survivor);
+    start(survivor, List.of(2));
+    assertNoLeader(survivor);
+    assertThat(home.resolve("data0/member/store/set-aside")).isNotEmptyDirectory();
+    stopAll();
+
+    candidates.add(survivor);
+    running.put(survivor, open(survivor, survivor, "--force-new-cluster"));
+    awaitServing();
+    assertThat(get(survivor)).isZero();
+    long revision = range(survivor, 0).getHeader().getRevision();
+    assertThat(revision).isGreaterThan(seen + 1_000_000);
+    assertThatThrownBy(() -> range(survivor, seen)).hasMessageContaining("has been compacted");
+    assertThat(home.resolve("wal" + survivor + "/set-aside")).isNotEmptyDirectory();
+
+    // The loss is accepted once.
+    stop(survivor);
+    running.put(survivor, open(survivor, survivor, "--force-new-cluster"));
+    awaitServing();
+    assertThat(range(survivor, 0).getHeader().getRevision()).isEqualTo(revision);
   }
 
   @Test
@@ -278,8 +371,7 @@ final class VolumeSnapshotsTest {
       restore(volume, volume.equals("wal0") || volume.equals("wal1") ? 0 : 1);
     }
     start(0, List.of(0, 1));
-    assertThatThrownBy(() -> running.get(0).serving().get(2, SECONDS))
-        .isInstanceOf(TimeoutException.class);
+    assertNoLeader(0);
     start(2, List.of(2));
     awaitServing();
     assertThat(ALL.stream().map(this::get)).containsOnly(1);
@@ -293,7 +385,7 @@ final class VolumeSnapshotsTest {
   }
 
   @Test
-  void theRightWalsBringBackEveryWriteUntilAllVotersHaveRun() throws Exception {
+  void theRightWalsBringBackEveryWrite() throws Exception {
     serve();
     snapshot(0);
     snapshot(1);
