@@ -108,7 +108,7 @@ public final class WalRepairMonitor {
     if (reported.isPresent()) {
       String how =
           wasInDoubt
-              ? "caught up with a leader that has all entries which were known to be committed"
+              ? "caught up with a leader"
               : "set the damaged files aside after a checkpoint covered them";
       repairs.repaired(WAL, name(reported.get()), how, status.fetchedBytes() - reportedBytes);
       reportedBytes = status.fetchedBytes();
@@ -132,8 +132,9 @@ public final class WalRepairMonitor {
     if (status.lostTerm() != 0) {
       return Optional.of(
           "this member may have lost acknowledged entries, so an election needs a majority of the"
-              + " others, or all voters. Start them, and also the learners and a member that is"
-              + " being added. If one is lost for good, see docs/troubleshooting.md");
+              + " others, or all voters. Start them, and also the learners. If one is lost for"
+              + " good, or a voter that is being added cannot start, recover from quorum loss"
+              + " (docs/troubleshooting.md)");
     }
     return Optional.empty();
   }

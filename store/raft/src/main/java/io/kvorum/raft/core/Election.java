@@ -51,7 +51,7 @@ final class Election {
   private boolean summoned;
   /** This member has restarted, and has had no leader since. */
   private boolean awaitsAllVoters;
-  /** The newest committed entry that a response has named since there was a leader. */
+  /** The newest committed entry that a peer has named since there was a leader. */
   private EntryId reportedCommit = EntryId.NONE;
 
   Election(Parts parts) {
@@ -214,18 +214,23 @@ final class Election {
     parts.outbox.send(answer(Message.Type.PRE_VOTE_RESPONSE, m.from(), term, answer));
   }
 
-  /** A member that is no voter asks nobody, so only a request can tell it that its promotion is committed. */
+  /** A member that is no voter asks nobody, so only a request can tell it that its promotion is committed, or that it lacks committed entries. */
   private void learnFromRequest(Message request) {
     EntryId commit = request.candidateCommit();
-    boolean isNews = parts.log.hasUncommitted(commit.index(), commit.term());
+    boolean isNews = parts.log.hasUncommitted(commit.index(), commit.term()) || isNewsOfMissing(commit);
     if (isNews && !parts.memberships.current().isVoter(parts.id) && !parts.roles.isLeader() && parts.rules.applies(Rule.COMMIT_IN_REQUEST)) {
       long senderTerm = request.term() - 1;
       if (senderTerm > parts.roles.term()) {
         // A leader of an earlier term may lack that entry.
         parts.roles.becomeFollower(senderTerm, 0);
       }
-      parts.log.commitTo(commit.index());
+      parts.log.learnCommit(commit.index(), commit.term());
+      reportedCommit = isNewsOfMissing(commit) ? commit : reportedCommit;
     }
+  }
+
+  private boolean isNewsOfMissing(EntryId commit) {
+    return commit.isAfter(parts.log.last().max(missingCommit()));
   }
 
   void onVote(Message m) {
@@ -264,7 +269,7 @@ final class Election {
       parts.log.commitTo(commit.index());
     }
     // Without a rollback, a member that lacks this entry could not win anyway.
-    if (parts.roles.leader() == 0 && commit.isAfter(parts.log.last().max(missingCommit())) && parts.rules.applies(Rule.REPORTED_COMMIT)) {
+    if (parts.roles.leader() == 0 && isNewsOfMissing(commit) && parts.rules.applies(Rule.REPORTED_COMMIT)) {
       reportedCommit = commit;
     }
   }

@@ -2,6 +2,7 @@ package io.kvorum.raft.core;
 
 import io.kvorum.raft.DivergedLogException;
 import io.kvorum.raft.Entry;
+import io.kvorum.raft.EntryId;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.LogView;
 import io.kvorum.raft.Membership;
@@ -337,7 +338,8 @@ public final class RaftCore {
 
   /** What this member needs from its peers because its log is damaged. */
   public RepairStatus repairStatus() {
-    return new RepairStatus(parts.log.missing(), parts.log.lostTerm(), parts.log.fetchedBytes(), parts.election.missingCommit());
+    EntryId missingCommit = parts.roles.leader() == 0 ? parts.election.missingCommit() : EntryId.NONE;
+    return new RepairStatus(parts.log.missing(), parts.log.lostTerm(), parts.log.fetchedBytes(), missingCommit);
   }
 
   /** Whether the snapshot that is being installed replaces only the state machine. The log must then stay as it is. */

@@ -136,7 +136,8 @@ final class RaftLog {
   private void endsIn(long index, long term) {
     if (lostCommit.index() != 0) {
       if ((index <= lostCommit.index() && term > lostCommit.term()) || (index >= lostCommit.index() && term < lostCommit.term())) {
-        throw diverged("its WAL has lost the committed entry " + lostCommit.index() + " of term " + lostCommit.term() + ", and the leader has entry " + index + " of term " + term);
+        throw new DivergedLogException(
+            lostCommit.index(), "its WAL has lost the committed entry " + lostCommit.index() + " of term " + lostCommit.term() + ", and the leader has entry " + index + " of term " + term);
       }
       lostCommit = lostCommit.ifAfter(new EntryId(index, term));
     }

@@ -244,7 +244,7 @@ final class Replication {
       }
       return;
     }
-    if (parts.log.lacks(m.index(), m.logTerm()) && parts.rules.applies(Rule.ACKNOWLEDGEMENT_COMPARED)) {
+    if (parts.log.lacks(m.index(), m.logTerm())) {
       // The follower has another history, which it will see from this entry.
       p.probeAfter(Math.min(m.index(), parts.log.lastIndex()));
       return;

@@ -35,8 +35,6 @@ enum Rule {
   BACKOFF,
   /** Of two pre-candidates with equal logs, the one with the lower id is refused. */
   TIE_BREAK,
-  /** A leader does not count an acknowledgement of another entry than its own. */
-  ACKNOWLEDGEMENT_COMPARED,
   /** A stalled leader hands over its leadership. */
   STEP_DOWN,
   /** A follower's request for a read index confirms the leader. */

@@ -169,16 +169,7 @@ public final class LogAgreement {
     long lostTerm = copy.nowMillis() > term ? copy.nowMillis() : term + TERM_STEP;
     try (copy) {
       copy.replace(known.get().commits());
-      copy.write(
-          new StateCopy.State(
-              state.term(),
-              state.vote(),
-              lostTerm,
-              state.sequence(),
-              state.tag(),
-              state.fileBytes(),
-              state.terms()),
-          known.get().mark());
+      copy.write(state.withLostTerm(lostTerm), known.get().mark());
     }
     return true;
   }

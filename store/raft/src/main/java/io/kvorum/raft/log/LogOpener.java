@@ -118,6 +118,7 @@ final class LogOpener {
       read = infer(disk, directory, copy.isForced(), checkpointIndex);
     }
     StateCopy.Content known = read.orElseThrow(() -> damage);
+    StateCopy.Content named = known;
     LogSalvage salvage = new LogSalvage(known, options);
     List<Segment> segments = scan(disk, directory, known, salvage);
     boolean lostEnd = salvage.hasLostEnd() || (olderWal.isPresent() && !copy.isForced() && salvage.lacksLastEntry(checkpointIndex));
@@ -142,7 +143,8 @@ final class LogOpener {
     }
 
     long sequence = Math.max(known.state().sequence(), segments.isEmpty() ? 0 : segments.getLast().sequence()) + 1;
-    if (!segments.isEmpty() && salvage.isUnused(segments.getLast())) {
+    boolean replacesFile = !segments.isEmpty() && salvage.isUnused(segments.getLast());
+    if (replacesFile) {
       // Otherwise each start of a member that cannot be repaired would add a file.
       sequence = segments.removeLast().sequence();
     }
@@ -150,9 +152,14 @@ final class LogOpener {
     int fileBytes = options.firstSegmentBytes();
     deleteSpares(disk, directory);
     // The copy comes first, because the new file hides that the end of the log was lost.
-    copy.write(
-        new StateCopy.State(state.term(), state.vote(), lostTerm, sequence, header.tag(), fileBytes, tail.termStarts()),
-        new StateCopy.Mark(SegmentHeader.BYTES, tail.lastIndex(), commit));
+    if (lostEnd && !replacesFile) {
+      // Until that file exists, only the terms in the copy show which entries of the old files were replaced.
+      copy.write(named.state().withLostTerm(lostTerm), named.mark());
+    } else {
+      copy.write(
+          new StateCopy.State(state.term(), state.vote(), lostTerm, sequence, header.tag(), fileBytes, tail.termStarts()),
+          new StateCopy.Mark(SegmentHeader.BYTES, tail.lastIndex(), commit));
+    }
     SegmentWriter.Position position = SegmentWriter.begin(directory, options, spares, header, fileBytes, fileBytes);
     segments.add(position.segment());
     return new Opened(tail, salvage.index(), segments, state, position, lostTerm, Optional.of(olderWal.map(older -> new LogCorruptException(damage, older + LATER_ENTRIES)).orElse(damage)));

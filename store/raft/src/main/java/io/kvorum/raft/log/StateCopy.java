@@ -65,7 +65,11 @@ final class StateCopy implements Closeable {
       long sequence,
       int tag,
       int fileBytes,
-      List<SegmentedLog.Position> terms) {}
+      List<SegmentedLog.Position> terms) {
+    State withLostTerm(long newLostTerm) {
+      return new State(term, vote, newLostTerm, sequence, tag, fileBytes, terms);
+    }
+  }
 
   /**
    * The current WAL file is durable up to {@code offset}, where the log has these indexes.

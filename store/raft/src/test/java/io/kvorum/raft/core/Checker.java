@@ -4,6 +4,7 @@ import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryType;
 import io.kvorum.raft.Membership;
+import io.kvorum.raft.MembershipChange;
 import io.kvorum.raft.Message;
 import io.kvorum.raft.SnapshotMeta;
 import java.util.Arrays;
@@ -55,6 +56,8 @@ final class Checker {
   private long installs;
   private long changes;
   private long changedAt;
+  /** The subject of that change, or 0. */
+  long changedMember;
   private boolean forked;
   private boolean termReused;
   private boolean allowsUnknownLosses;
@@ -305,6 +308,7 @@ final class Checker {
     }
     if (entry.type() == EntryType.MEMBERSHIP && entry.index() > changedAt) {
       changedAt = entry.index();
+      changedMember = MembershipChange.decode(entry.data()).memberId();
       newestMembership = member.core.status().membership();
       changes++;
     }

@@ -146,9 +146,9 @@ class LostEndElectionTest {
   }
 
   @Test
-  void allVotersWaitForAnEntryThatOneKnowsToBeCommitted() {
-    start(IDS, List.of());
-    keep(2, 4, 3);
+  void allMembersWaitForAnEntryThatOneKnowsToBeCommitted() {
+    start(List.of(1L, 2L), List.of(3L));
+    keep(2, 3, 4);
     remember(1, LAST);
     pass(200);
     assertThat(leaders()).isEmpty();
@@ -171,7 +171,8 @@ class LostEndElectionTest {
 
     cluster.heal();
     assertThatThrownBy(() -> pass(60))
-        .isInstanceOf(DivergedLogException.class)
+        .isInstanceOfSatisfying(
+            DivergedLogException.class, stop -> assertThat(stop.committedIndex()).isEqualTo(LAST))
         .hasMessageContaining("its WAL has lost the committed entry 5 of term 1");
   }
 

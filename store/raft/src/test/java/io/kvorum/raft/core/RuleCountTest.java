@@ -33,8 +33,8 @@ class RuleCountTest {
     OLDER_DATA_DIRECTORY,
     ENTRY_FROM_PEER,
     SNAPSHOT_FROM_PEER,
-    STOP_OF_ROLLED_BACK_MEMBER,
     STOP_BY_HEARTBEAT,
+    ACKNOWLEDGEMENT_COMPARED,
     STOP_BY_READ_INDEX,
     STOP_BY_HISTORY_CHECK,
     STOP_BY_OTHER_CONTENT,
@@ -78,14 +78,14 @@ class RuleCountTest {
     run(new Simulation(seed, events, rules, false, Storage.WAL).withRestores());
     for (long more = 5 * seed; more < 5 * seed + 5; more++) {
       run(new Simulation(more, events, rules).withRestores());
-      run(new Simulation(more, SimulatorTest.EVENTS_PER_ROLLBACK, rules).withRollback());
+      var rollback = new Simulation(more, SimulatorTest.EVENTS_PER_ROLLBACK, rules).withRollback();
+      // Without entries and the checks of a start, the other messages must reveal the rollback.
+      rollback.rollback.cutsBulk = more % 5 > 1;
+      run(rollback.rollback.cutsBulk ? rollback.withoutChecksAtStart() : rollback);
     }
-    // Members of 0.6.0 compare nothing at their start, which leaves more to the later messages.
-    run(
-        new Simulation(seed, SimulatorTest.EVENTS_PER_ROLLBACK, rules)
-            .withRollback()
-            .withoutChecksAtStart());
-    new SlowSimulation(1 + seed % 300, SlowSimulation.Environment.UNEQUAL_DISKS, rules).run();
+    for (var environment : SlowSimulation.Environment.values()) {
+      new SlowSimulation(1 + seed % 300, environment, rules).run();
+    }
   }
 
   private void run(Simulation simulation) {
@@ -99,6 +99,7 @@ class RuleCountTest {
     add(
         Effect.OLDER_DATA_DIRECTORY,
         walEvents(simulation, SimulatedWal.Event.OLDER_DATA_DIRECTORY));
+    add(Effect.ACKNOWLEDGEMENT_COMPARED, simulation.partialAcknowledgements);
     var rollback = simulation.rollback.events;
     add(Effect.EXCLUSION, rollback.contains(SimRollback.Event.DIVERGED_AGAIN) ? 1 : 0);
     add(Effect.READMISSION, rollback.contains(SimRollback.Event.READMITTED) ? 1 : 0);
@@ -107,8 +108,6 @@ class RuleCountTest {
 
   private void count(RuntimeException stop) {
     if (stop instanceof LostEntriesException) {
-      add(Effect.STOP_OF_ROLLED_BACK_MEMBER, 1);
-    } else if (isFrom(stop, Follower.class, "onHeartbeat")) {
       add(Effect.STOP_BY_HEARTBEAT, 1);
     } else if (isFrom(stop, ReadRounds.class, "onReadIndexResponse")) {
       add(Effect.STOP_BY_READ_INDEX, 1);

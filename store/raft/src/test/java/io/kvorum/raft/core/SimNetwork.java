@@ -16,6 +16,8 @@ final class SimNetwork {
   private final double repeat;
   private final double late;
   private final Set<Long> cuts = new HashSet<>();
+  /** By receiver: the fewest entries of an APPEND that is lost. */
+  private final Map<Long, Integer> bulkCuts = new HashMap<>();
   private final Map<Long, List<Long>> installing = new HashMap<>();
 
   SimNetwork(SplittableRandom random) {
@@ -29,6 +31,9 @@ final class SimNetwork {
   long delay(Message m, boolean healing) {
     if (healing) {
       return random.nextInt(2_000);
+    }
+    if (m.type() == Message.Type.APPEND && m.entries().size() >= bulkCuts.getOrDefault(m.to(), Integer.MAX_VALUE)) {
+      return -1;
     }
     if (isCut(m.from(), m.to()) || random.nextDouble() < loss) {
       return -1;
@@ -46,6 +51,11 @@ final class SimNetwork {
 
   void heal() {
     cuts.clear();
+  }
+
+  /** Loses all APPENDs to a member from now on, or those with entries, while heartbeats and reads go on. */
+  void cutBulk(long receiver) {
+    bulkCuts.put(receiver, random.nextInt(2));
   }
 
   /** Splits the members in two groups, or breaks single links one way. */

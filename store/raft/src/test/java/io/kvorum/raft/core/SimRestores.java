@@ -74,12 +74,17 @@ final class SimRestores {
   }
 
   private void strike() {
-    SimMember spared = random.nextBoolean() ? members.getLast() : anyMember();
+    long changed = simulation.checker.changedMember;
+    boolean losesChange = changed > 0 && random.nextBoolean();
+    SimMember spared = losesChange ? members.get((int) changed - 1) : anyMember();
+    if (losesChange) {
+      moments.values().forEach(own -> own.removeIf(it -> it.log().lastIndex() >= seenChange));
+    }
     int percent = random.nextBoolean() ? 100 : 40;
     boolean sparesOne = random.nextInt(4) > 0;
     for (SimMember member : members) {
       if (!(sparesOne && member.equals(spared)) && random.nextInt(100) < percent) {
-        restore(member);
+        restore(member, losesChange ? moments.getOrDefault(member, List.of()) : snapshot(member));
       }
     }
     // The member that has the writes is often the last to come back.
@@ -102,8 +107,7 @@ final class SimRestores {
     return own;
   }
 
-  private void restore(SimMember member) {
-    List<Moment> own = snapshot(member);
+  private void restore(SimMember member, List<Moment> own) {
     if (own.size() < 2) {
       return;
     }

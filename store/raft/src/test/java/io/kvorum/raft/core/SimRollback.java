@@ -65,6 +65,12 @@ final class SimRollback {
   private boolean stoppedAll;
   boolean remembers = true;
 
+  /**
+   * Whether the members that were left alone get no entries, so that other messages must reveal the
+   * rollback.
+   */
+  boolean cutsBulk;
+
   SimRollback(Simulation simulation, SplittableRandom random, List<SimMember> members) {
     this.simulation = simulation;
     this.random = random;
@@ -98,6 +104,9 @@ final class SimRollback {
         simulation.crash(member);
         // The members that were left alone often come late, when the others have a leader.
         supervise(member, snapshot == null ? 1_000_000 : 100_000);
+      }
+      if (snapshot == null && cutsBulk) {
+        simulation.network.cutBulk(member.id);
       }
       if (snapshot != null) {
         newest.put(member, Disk.of(member));

@@ -65,7 +65,7 @@ final class Simulation {
   private boolean drawsRollback;
   private boolean churns = true;
   private boolean supervises = true;
-  private final SimNetwork network;
+  final SimNetwork network;
   private final SimChurn churn;
   private final boolean damages;
   final SimDamage damage;
@@ -84,6 +84,8 @@ final class Simulation {
   private long nextId;
   private boolean healing;
   long healTicks;
+  /** The acknowledgements that cover less than their sender has committed, because it has compared no more. */
+  long partialAcknowledgements;
 
   Simulation(long seed, long maxEvents, Rules rules) {
     this(seed, maxEvents, rules, false);
@@ -331,6 +333,7 @@ final class Simulation {
 
   private void send(Message m) {
     checker.sends(m);
+    partialAcknowledgements += checker.isForked() && m.type() == Message.Type.APPEND_RESPONSE && !m.isRejected() && m.index() < m.commit() ? 1 : 0;
     if (storage != Storage.MEMORY && !healing && m.type() == Message.Type.VOTE_RESPONSE && random.nextInt(4) == 0) {
       // A rival's request may still be on its way.
       after(0, () -> crashAndRestart(member(m.from())));

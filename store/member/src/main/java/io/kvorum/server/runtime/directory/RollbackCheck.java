@@ -25,13 +25,13 @@ import java.util.Optional;
  *   <li>Beside an older WAL, the store's unsealed segments may have the last copy of some writes.
  *       They are set aside.
  *   <li>A member with peers notes the restore in its state copy, which makes its votes conditional
- *       until it has caught up with a leader. A forced start leaves the peers, and needs no note.
+ *       until it has caught up with a leader. A forced start then skips revisions.
  * </ol>
  */
 record RollbackCheck(DataDirectory directory, Genesis genesis) {
   private static final Log LOG = Log.of(RollbackCheck.class);
 
-  void run(boolean forced) throws IOException, StartException {
+  void run() throws IOException, StartException {
     var agreement = new LogAgreement(directory.log(), WalDamage.stateCopy(directory.member()));
     // A store without a manifest was lost, which is damage and no restore.
     boolean hasStore = !StoreDirectory.lacksManifest(directory.store());
@@ -43,7 +43,7 @@ record RollbackCheck(DataDirectory directory, Genesis genesis) {
     }
     Optional<String> olderCopy = agreement.olderCopy();
     Optional<String> evidence = olderWal.or(() -> olderStore).or(() -> olderCopy);
-    if (forced || evidence.isEmpty() || (olderStore.isEmpty() && isAlone())) {
+    if (evidence.isEmpty() || (olderStore.isEmpty() && isAlone())) {
       return;
     }
     directory.guard().check();

@@ -103,8 +103,7 @@ public final class StoreOpener {
   public MvccStore open(MvccOptions options, Optional<StoreDamagedException> earlier)
       throws IOException, StartException {
     new StoreChecks(config, directory, genesis, identity).run();
-    new RollbackCheck(directory, genesis)
-        .run(ForceGuard.of(config.cluster(), genesis.memberId(), directory).isFirstUse());
+    new RollbackCheck(directory, genesis).run();
     deleteStaging();
     setAside.makeRoom(0);
     try {
