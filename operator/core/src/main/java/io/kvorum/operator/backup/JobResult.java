@@ -47,6 +47,9 @@ public record JobResult(
   /** Reason: the repository holds only other clusters' backups. */
   public static final String FOREIGN_REPOSITORY = "ForeignRepository";
 
+  /** Reason: the backup PVC has no space left, even after a garbage collection. */
+  static final String DESTINATION_FULL = "DestinationFull";
+
   private static final String CLOSING_DELTA = "Z-run-0000";
 
   private static final ObjectReader READER =

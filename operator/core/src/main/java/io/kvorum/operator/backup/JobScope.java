@@ -1,11 +1,15 @@
 package io.kvorum.operator.backup;
 
 import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.BackupSpec;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec.Type;
+import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.desired.BackupJob.Kind;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Decides which other backups of the repository a backup's Job deletes, lists or continues. */
@@ -37,8 +41,19 @@ public final class JobScope {
   /** Returns variables, because older images would refuse the options. */
   public static Map<String, String> environment(Kind kind, BackupObservation seen) {
     return switch (kind) {
-      // Otherwise the command looks for deltas, which a schedule or a user can take too.
-      case BACKUP -> seen.takesDeltas() ? Map.of("KVORUM_BACKUP_CLOSE_CHAIN", "true") : Map.of();
+      case BACKUP -> {
+        Map<String, String> variables = new HashMap<>();
+        if (seen.takesDeltas()) {
+          // Otherwise the command looks for deltas, which a schedule or a user can take too.
+          variables.put("KVORUM_BACKUP_CLOSE_CHAIN", "true");
+        }
+        claim(seen, seen.backup())
+            .ifPresent(
+                claim ->
+                    variables.put(
+                        "KVORUM_BACKUP_GRACE_WHEN_FULL", isAloneOn(claim, seen) ? "0" : "24h"));
+        yield variables;
+      }
       case DELETE -> {
         var schedules = RecordedDeltas.of(seen.backup()).runs().keySet().stream().sorted();
         String prefixes = schedules.reduce(Continuous.prefix(seen.backup()), "%s,%s-"::formatted);
@@ -63,5 +78,29 @@ public final class JobScope {
             String.join(",", names));
       }
     };
+  }
+
+  /** The grace period protects the files that another backup has written or relies on. */
+  private static boolean isAloneOn(String claim, BackupObservation seen) {
+    return seen.backups().stream()
+        .filter(
+            other -> !other.getMetadata().getName().equals(seen.backup().getMetadata().getName()))
+        .noneMatch(
+            other ->
+                other.known().phase() == Phase.RUNNING
+                    && claim(seen, other).equals(Optional.of(claim)));
+  }
+
+  /** The first Job is created in the reconcile that writes the destination into the status. */
+  private static Optional<String> claim(BackupObservation seen, KvorumBackup backup) {
+    return Optional.ofNullable(backup.known().destination())
+        .or(() -> Optional.ofNullable(backup.getSpec().destination()))
+        .or(
+            () ->
+                seen.cluster()
+                    .map(cluster -> cluster.getSpec().backup())
+                    .map(BackupSpec::destination))
+        .map(BackupSpec.Destination::pvc)
+        .map(pvc -> pvc.claimName());
   }
 }

@@ -40,7 +40,8 @@ import java.util.stream.Stream;
  *   <li>Of failed runs the newest three of each schedule, and of those taken by themselves, are kept.
  * </ol>
  *
- * Nothing is deleted while a run has its turn ({@link Turns}) or when the newest one has failed: the space of old backups is freed by new ones alone.
+ * Nothing is deleted while a run has its turn ({@link Turns}). While runs fail, backups do not age, so an outage shortens no history and only a lower
+ * retention deletes more. They do age if the failure is a full destination, because nothing else would make room.
  */
 public final class Retention {
   /** Chains that are kept of what is taken by itself, when no schedule says more. */
@@ -58,6 +59,9 @@ public final class Retention {
   private final Instant provenTime;
 
   private final Optional<KvorumCluster> cluster;
+  /** The newest run of a schedule or of the deltas that has ended. */
+  private final Optional<KvorumBackupStatus> lastRun;
+
   private final List<KvorumBackup> refuted;
   private final List<KvorumBackup> failed;
   private final List<KvorumBackup> backups;
@@ -75,9 +79,13 @@ public final class Retention {
     this.at = at;
     this.cluster = object;
     List<KvorumBackup> named = Chains.inLogOrder(all.stream().filter(backup -> backup.getSpec().clusterRef().equals(cluster)).sorted(Chains.BY_AGE).toList());
-    this.provenTime = named.stream().map(backup -> Provenance.created(backup).plus(Provenance.CLOCK_SKEW)).max(Instant::compareTo).filter(at::isAfter).orElse(at);
     this.refuted = named.stream().filter(backup -> Provenance.isRefuted(backup.known())).toList();
     this.backups = named.stream().filter(backup -> !Provenance.isRefuted(backup.known()) && !Provenance.isFromFuture(backup.known(), at)).toList();
+    this.lastRun = backups.stream().filter(backup -> backup.known().phase().isFinal() && ours(backup) && Provenance.isConfirmed(backup))
+        .map(KvorumBackup::known).reduce((_, newer) -> newer);
+    boolean outage = lastRun.filter(run -> run.phase() == Phase.FAILED && !run.reason().equals(JobResult.DESTINATION_FULL)).isPresent();
+    this.provenTime = named.stream().filter(backup -> !outage || backup.known().usable())
+        .map(backup -> Provenance.created(backup).plus(Provenance.CLOCK_SKEW)).max(Instant::compareTo).filter(at::isAfter).orElse(at);
     this.failed = named.stream().filter(backup -> backup.known().phase() == Phase.FAILED && backup.known().artefact() == null)
         .sorted(Comparator.comparing(backup -> Provenance.counts(backup, at))).toList();
     this.chains = new Chains(backups);
@@ -102,7 +110,7 @@ public final class Retention {
 
   /** What may be deleted now, in an order in which nothing that is needed goes before what needs it. */
   public List<KvorumBackup> deletable() {
-    if (!settled()) {
+    if (lastRun.isEmpty() || Turns.isBusy(backups, at)) {
       return List.of();
     }
     Set<String> kept = kept();
@@ -114,15 +122,12 @@ public final class Retention {
         backup -> backup.known().artefact().clusterID(),
         List.of(Retention::verified, backup -> verified(backup) || verifiedBeforeRestore(backup)),
         backup -> kept.contains(name(backup)) || !backup.known().phase().isFinal()));
-    gone.addAll(failures());
-    refuted.stream().filter(this::staysMissing).forEach(gone::add);
+    // The pause between deltas grows with the failures in a row.
+    if (lastRun.get().phase() != Phase.FAILED) {
+      gone.addAll(failures());
+      refuted.stream().filter(this::staysMissing).forEach(gone::add);
+    }
     return gone.stream().filter(backup -> backup.getMetadata().getDeletionTimestamp() == null).toList();
-  }
-
-  /** No backup has its turn, and the newest run that is one of ours has ended well. */
-  private boolean settled() {
-    List<KvorumBackup> ended = backups.stream().filter(backup -> backup.known().phase().isFinal() && ours(backup) && Provenance.isConfirmed(backup)).toList();
-    return !Turns.isBusy(backups, at) && !ended.isEmpty() && ended.getLast().known().phase() != Phase.FAILED;
   }
 
   private boolean staysMissing(KvorumBackup backup) {

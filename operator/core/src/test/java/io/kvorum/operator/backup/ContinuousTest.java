@@ -87,4 +87,23 @@ class ContinuousTest {
     assertThat(JobScope.environment(Kind.BACKUP, world.observe("same"))).containsEntry("KVORUM_BACKUP_CLOSE_CHAIN", "true");
     assertThat(JobScope.environment(Kind.BACKUP, world.observe("offsite"))).isEmpty();
   }
+
+  @Test
+  void aFullPvcLosesItsGracePeriodOnlyWhileNoOtherBackupWritesToIt() {
+    String variable = "KVORUM_BACKUP_GRACE_WHEN_FULL";
+    World own = new World();
+    own.backup("bucket", Map.of());
+    own.later(Duration.ofSeconds(3)).pass("bucket");
+    assertThat(JobScope.environment(Kind.BACKUP, own.observe("bucket"))).doesNotContainKey(variable);
+
+    own.backups.clear();
+    own.cluster.setSpec(Specs.with(own.cluster.getSpec(), "backup", Map.of("destination", Map.of("pvc", Map.of("claimName", "disk")))));
+    own.backup("first", Map.of());
+    assertThat(JobScope.environment(Kind.BACKUP, own.observe("first"))).containsEntry(variable, "0");
+
+    own.later(Duration.ofSeconds(3)).pass("first");
+    own.backup("second", Map.of());
+    assertThat(JobScope.environment(Kind.BACKUP, own.observe("first"))).containsEntry(variable, "0");
+    assertThat(JobScope.environment(Kind.BACKUP, own.observe("second"))).containsEntry(variable, "24h");
+  }
 }

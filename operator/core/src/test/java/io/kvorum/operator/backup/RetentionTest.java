@@ -7,6 +7,7 @@ import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
+import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.model.Specs;
 import java.time.Duration;
@@ -137,12 +138,12 @@ class RetentionTest {
   }
 
   @Test
-  void nothingIsDeletedBesideARunOrAfterAFailure() {
+  void aLowerRetentionNeedsNoNewBackupButWaitsForARun() {
     world.schedule("s", Map.of("schedule", "* * * * *", "retention", Map.of("keepLast", 1)));
     full("a", "s");
     full("b", "s");
     ended("none-1", "s", Phase.FAILED, "");
-    assertThat(deletable()).isEmpty();
+    assertThat(deletable()).containsExactly("a");
     full("c", "s");
     assertThat(deletable()).containsExactly("a", "b");
     ended("run", "", Phase.RUNNING, "");
@@ -174,6 +175,21 @@ class RetentionTest {
     assertThat(deletable()).as("it may be an orphan deletion").isEmpty();
     world.pass("mine");
     assertThat(deletable()).containsExactly("m1");
+  }
+
+  @Test
+  void backupsAgeDuringFailuresOnlyIfTheDestinationIsFull() {
+    world.schedule("s", Map.of("schedule", "* * * * *", "retention", Map.of("keepFor", "1h")));
+    full("a", "s");
+    full("b", "s");
+    ended("b1", "delta", Phase.COMPLETED, "b");
+    minute += 600;
+    world.later(Duration.ofMinutes(600));
+    KvorumBackup failed = ended("none-1", "s", Phase.FAILED, "");
+    assertThat(deletable()).isEmpty();
+
+    failed.setStatus(KvorumBackupStatusBuilder.builder(failed.known()).reason("DestinationFull").build());
+    assertThat(deletable()).as("all but the last restorable chain").containsExactly("a");
   }
 
   @Test

@@ -49,7 +49,9 @@ public final class BackupCommand extends ClusterBackupCommand {
     if (id == null) {
       err.println("backup: taking backup " + name + "; if it is interrupted, run it again with --id " + name);
     }
-    return take(wanted, Optional.empty(), name, (_, _, _) -> {});
+    String grace = environment.get(FullVolumeCleanup.GRACE);
+    FollowUp followUp = grace == null ? (_, _, _) -> {} : new FullVolumeCleanup(RetentionOptions.duration(FullVolumeCleanup.GRACE, grace), err);
+    return take(wanted, Optional.empty(), name, followUp);
   }
 
   private BackupManifest.Type type() {

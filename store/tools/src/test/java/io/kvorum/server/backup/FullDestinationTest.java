@@ -167,4 +167,32 @@ class FullDestinationTest {
     assertThat(run(4, "--keep-last=1").get("message").getAsString())
         .contains("no space left", "backup delete --id " + oldest, "--cascade --grace=0");
   }
+
+  private JsonObject operatorsJob(int code, String grace) {
+    BackupWorld.put(member.channel, "k", 100);
+    world.environment =
+        Map.of("KVORUM_BACKUP_CLOSE_CHAIN", "false", "KVORUM_BACKUP_GRACE_WHEN_FULL", grace);
+    return world.run(
+        code, "backup", "--endpoints=" + member.url, "--scratch=" + scratch, "--id=job");
+  }
+
+  @Test
+  void theOperatorsJobTakesTheSpaceOfDeletedBackupsUnlessAnotherMayRun() throws Exception {
+    assertThat(operatorsJob(1, "0").get("reason").getAsString()).isEqualTo("DestinationFull");
+    assertRestorable(3);
+
+    world.run(0, "backup", "prune", "--keep-last=1");
+    shell("! cat /dev/zero >>disk/filler");
+    assertThat(operatorsJob(1, "24h").get("reason").getAsString()).isEqualTo("DestinationFull");
+    operatorsJob(0, "0");
+    assertRestorable(2);
+  }
+
+  @Test
+  void theOperatorsJobAsksForNoDeletionWhileTheNewestBackupIsBroken() throws Exception {
+    shell("find disk/backups/state -type f -delete && ! cat /dev/zero >>disk/filler");
+    JsonObject failure = operatorsJob(1, "0");
+    assertThat(failure.get("reason").getAsString()).isEqualTo("DestinationUnavailable");
+    assertThat(failure.get("message").getAsString()).contains("cannot be restored");
+  }
 }

@@ -47,6 +47,8 @@ public class BackupException extends IOException {
     SOURCE_UNAVAILABLE("SourceUnavailable"),
     /** The place of the backups cannot be reached, refuses the credentials, or fails. */
     DESTINATION_UNAVAILABLE("DestinationUnavailable"),
+    /** The volume of the operator's backups has no space, even after a garbage collection. Only its Jobs report this. */
+    DESTINATION_FULL("DestinationFull"),
     /** The encryption key is not the one of the repository, is missing, or is given for a repository without encryption. */
     WRONG_KEY("WrongKey"),
     /** An object is not what was written. */
