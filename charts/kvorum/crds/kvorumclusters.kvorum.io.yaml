@@ -2223,12 +2223,10 @@ spec:
                     anyOf:
                     - type: "integer"
                     - type: "string"
-                    description: "Size of each member's PVC, for example 8Gi, and at least 64Mi. Plan for twice the database quota. It can be raised, but not lowered."
+                    description: "Size of each member's PVC, for example 8Gi, and at least 64Mi. Plan for twice the database quota. A lower size applies only to new PVCs, because volumes cannot shrink."
                     minLength: 1
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: "storage.size cannot be lowered, because volumes cannot shrink"
-                      rule: "quantity(string(self)).compareTo(quantity(string(oldSelf))) >= 0"
                     - message: "storage.size must be at least 64Mi"
                       rule: "quantity(string(self)).compareTo(quantity('64Mi')) >= 0"
                   storageClassName:
@@ -3074,7 +3072,7 @@ spec:
         - message: "removing spec.standby does not promote a standby; run kubectl kvorum promote first"
           rule: "!has(oldSelf.spec) || !has(oldSelf.spec.standby) || (has(self.spec) && has(self.spec.standby)) || !has(oldSelf.status) || !has(oldSelf.status.standby) || !has(oldSelf.status.standby.state) || oldSelf.status.standby.state in ['None', 'Promoted']"
         - message: "bootstrap cannot be changed until the cluster has started; wait, or create the cluster again"
-          rule: "!has(self.spec) || !has(oldSelf.spec) || (has(oldSelf.status) && has(oldSelf.status.clusterID)) || (has(self.spec.bootstrap) ? has(oldSelf.spec.bootstrap) && self.spec.bootstrap == oldSelf.spec.bootstrap : !has(oldSelf.spec.bootstrap))"
+          rule: "!has(self.spec) || !has(oldSelf.spec) || (has(oldSelf.status) && (has(oldSelf.status.clusterID) || (has(oldSelf.status.observedGeneration) && oldSelf.status.observedGeneration > 0 && !has(oldSelf.status.members) && !has(oldSelf.status.currentAction)))) || (has(self.spec.bootstrap) ? has(oldSelf.spec.bootstrap) && self.spec.bootstrap == oldSelf.spec.bootstrap : !has(oldSelf.spec.bootstrap))"
         - message: "spec cannot be removed"
           rule: "has(self.spec) || !has(oldSelf.spec)"
         - message: "quotaBytes must stay a tenth above the size of the database, or writes would fail; delete keys, compact and defragment first"

@@ -185,6 +185,7 @@ public final class Informers implements Caches {
   private static boolean matters(Node now, Node before) {
     return !Objects.equals(now.getSpec(), before.getSpec())
         || !Objects.equals(now.getMetadata().getLabels(), before.getMetadata().getLabels())
+        || now.isMarkedForDeletion() != before.isMarkedForDeletion()
         || !Objects.equals(now.getStatus(), before.getStatus());
   }
 

@@ -188,7 +188,17 @@ public record Observation(
    * @param message for people
    * @param at when it was last tried in vain
    */
-  public record ResizeProblem(String message, Instant at) {}
+  public record ResizeProblem(String message, Instant at, Kind kind) {
+    /** Who stands in the way. */
+    public enum Kind {
+      /** The API server has not accepted the request. */
+      REFUSED,
+      /** The CSI driver has failed, and the resizer will ask it again. */
+      RETRIED,
+      /** The driver has ruled the size out, or the kubelet has failed. */
+      FAILED
+    }
+  }
 
   /**
    * What is left in the data directory of a member that does not run.

@@ -87,7 +87,7 @@ public sealed interface Action {
   /** Disarms an alarm. */
   record DisarmAlarm(long memberId, String alarm) implements Action {}
 
-  /** Raises a claim's request. */
+  /** Sets a claim's request. */
   record GrowClaim(String member, long bytes) implements Action {}
 
   /** Creates root with its credentials and enables authentication. */

@@ -14,6 +14,7 @@ public enum GuardId {
   NO_BACKUP_RUNNING("G8"),
   MIN_READY_SECONDS("G9"),
   COPIES_REMAIN("G10"),
+  SUCCESSOR_ADMITTED("G11"),
   /** The delay after a failed change has not passed yet. */
   BACKOFF("Backoff"),
   /** A change of clientAuth would lock out an agent, a KvorumUser or the operator. */

@@ -49,7 +49,7 @@ public final class Members {
     boolean healthy = situation.healthy(member);
     String since = old.unhealthySince();
     // Those that a recovery has stopped are not ill: when it is given up they get their time to come back.
-    if (healthy || situation.recovering()) {
+    if (healthy || situation.recovering() || VolumeGrowth.staysDetached(situation, member)) {
       since = "";
     } else if (since.isEmpty() && member.broken() && !situation.hibernating() && !situation.status().memory().hibernated()) {
       since = Api.time(situation.at());

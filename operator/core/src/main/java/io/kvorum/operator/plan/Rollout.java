@@ -10,9 +10,9 @@ public final class Rollout {
 
   private Rollout() {}
 
-  /** Whether the member's pod template is outdated, or its file system needs a restart to grow. */
+  /** Whether the member's pod template is outdated, or its volume needs a restart to grow. */
   public static boolean needs(Situation situation, MemberView member) {
-    return situation.outdated(member) || waitsForFileSystem(member);
+    return situation.outdated(member) || waitsForVolume(situation, member);
   }
 
   /** Returns the voters to restart, except for those that are about to be removed. */
@@ -25,11 +25,14 @@ public final class Rollout {
   }
 
   /** Returns the cause of the member's restart. */
-  public static Cause cause(MemberView member) {
-    return waitsForFileSystem(member) ? Cause.FILE_SYSTEM_RESIZE_PENDING : Cause.TEMPLATE_CHANGED;
+  public static Cause cause(Situation situation, MemberView member) {
+    return waitsForVolume(situation, member)
+        ? Cause.FILE_SYSTEM_RESIZE_PENDING
+        : Cause.TEMPLATE_CHANGED;
   }
 
-  private static boolean waitsForFileSystem(MemberView member) {
-    return member.claim().map(claim -> claim.fileSystemResizePending()).orElse(false);
+  private static boolean waitsForVolume(Situation situation, MemberView member) {
+    return member.claim().map(claim -> claim.fileSystemResizePending()).orElse(false)
+        || VolumeGrowth.needsDetaching(situation, member);
   }
 }

@@ -30,6 +30,7 @@ import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.SpecCheck;
 import io.kvorum.operator.plan.StandbyFacts;
 import io.kvorum.operator.plan.Steps;
+import io.kvorum.operator.plan.VolumeGrowth;
 import io.kvorum.operator.plan.VolumeHealth;
 import io.kvorum.operator.plan.WriteRefusal;
 import io.kvorum.operator.plan.rung.QuorumLoss;
@@ -216,7 +217,7 @@ public final class StatusWriter {
     List<String> pending = situation.members().stream()
         .filter(member -> member.claim()
             .map(claim -> claim.requestedBytes() < situation.spec().storage().bytes() || claim.fileSystemResizePending()
-                || (claim.bound() && claim.actualBytes() < claim.requestedBytes())).orElse(false))
+                || VolumeGrowth.isShort(situation, claim)).orElse(false))
         .map(MemberView::name).toList();
     return new Storage(Sizes.text(Sizes.coarse(database)), Sizes.text(Sizes.coarse(used)), (int) (used * 100 / situation.spec().effectiveQuota()), pending);
   }

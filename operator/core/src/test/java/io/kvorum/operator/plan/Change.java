@@ -51,7 +51,7 @@ final class Change {
 
   static ClaimState stuck(ClaimState claim, String message, Instant at) {
     return new ClaimState(claim.member(), claim.name(), claim.uid(), true, false, false, claim.requestedBytes(), claim.actualBytes(), false, false,
-        Optional.of(new ResizeProblem(message, at)), false);
+        Optional.of(new ResizeProblem(message, at, ResizeProblem.Kind.REFUSED)), false);
   }
 
   static ClaimState otherClass(ClaimState claim, boolean bound) {

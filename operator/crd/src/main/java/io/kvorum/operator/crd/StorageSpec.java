@@ -15,11 +15,9 @@ import java.util.Map;
 public record StorageSpec(
     @JsonPropertyDescription(
             "Size of each member's PVC, for example 8Gi, and at least 64Mi. Plan for twice the"
-                + " database quota. It can be raised, but not lowered.")
+                + " database quota. A lower size applies only to new PVCs, because volumes cannot"
+                + " shrink.")
         @Required
-        @ValidationRule(
-            value = "quantity(string(self)).compareTo(quantity(string(oldSelf))) >= 0",
-            message = "storage.size cannot be lowered, because volumes cannot shrink")
         @ValidationRule(
             value = "quantity(string(self)).compareTo(quantity('64Mi')) >= 0",
             message = "storage.size must be at least 64Mi")

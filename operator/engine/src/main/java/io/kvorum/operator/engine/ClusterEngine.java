@@ -15,6 +15,7 @@ import io.kvorum.operator.observe.LongWork;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
+import io.kvorum.operator.observe.Successor;
 import io.kvorum.operator.observe.Unsupported;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.MoveState;
@@ -22,6 +23,7 @@ import io.kvorum.operator.plan.Plan;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.RevisionTrials;
 import io.kvorum.operator.plan.Situation;
+import io.kvorum.operator.plan.guard.SuccessorAdmitted;
 import io.kvorum.operator.runtime.ClusterRuntime;
 import io.kvorum.operator.runtime.RefusedException;
 import io.kvorum.operator.status.OperationStatuses;
@@ -162,7 +164,7 @@ public final class ClusterEngine {
     Observation seen = before.withCertificates(runtime.certificates());
     progress.reached("base-applied");
     rootPassword.follow(seen);
-    Plan plan = planner.apply(seen);
+    Plan plan = planWithDryRuns(seen);
     KvorumCluster written = write(seen, plan);
     if (plan.action().isEmpty()) {
       if (plan.currentAction().isEmpty()) {
@@ -192,6 +194,19 @@ public final class ClusterEngine {
       progress.reached("outcome-written");
     }
     return new Outcome(plan, failure.equals(CurrentAction.RUNNING) ? "" : failure, written.getStatus(), waiting);
+  }
+
+  /** Plans again whenever the plan would stop a member whose successor is rejected. No successor is tried twice, which bounds the rounds. */
+  private Plan planWithDryRuns(Observation seen) {
+    Plan plan = planner.apply(seen);
+    if (plan.currentAction().isEmpty()) {
+      return plan;
+    }
+    Situation situation = new Situation(seen);
+    Optional<Successor> successor = SuccessorAdmitted.untested(situation, plan);
+    return successor.flatMap(next -> SuccessorAdmitted.tooSmall(situation, next).or(() -> runtime.rejection(next)))
+        .map(why -> planWithDryRuns(seen.withPlacement(seen.placement().rejecting(successor.get(), why))))
+        .orElse(plan);
   }
 
   /** Returns who requested the operation that the plan works on, or an empty name. */

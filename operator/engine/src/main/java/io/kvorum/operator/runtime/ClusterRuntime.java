@@ -9,6 +9,7 @@ import io.kvorum.operator.observe.Inventory;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.Observation.Certificates;
 import io.kvorum.operator.observe.StoreState;
+import io.kvorum.operator.observe.Successor;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.status.Refusal;
 import io.kvorum.operator.store.StoreAdmin;
@@ -95,13 +96,18 @@ public interface ClusterRuntime {
     return Optional.empty();
   }
 
+  /** Creates the successor in a dry run, and returns why that fails. */
+  default Optional<String> rejection(Successor successor) {
+    return Optional.empty();
+  }
+
   /** Deletes the pod that has this uid. */
   void deletePod(String member, String uid);
 
   /** Puts the pod behind the client Service, or takes it away. */
   void serveClients(String member, boolean serve);
 
-  /** Raises a claim's request. */
+  /** Sets a claim's request. */
   void growClaim(String member, long bytes);
 
   /** Deletes or keeps the claim, then releases and deletes the member object. */

@@ -32,6 +32,7 @@ import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.Placement;
 import io.kvorum.operator.observe.RepairReport;
 import io.kvorum.operator.observe.StoreState;
+import io.kvorum.operator.observe.Successor;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.runtime.ClusterRuntime;
 import io.kvorum.operator.runtime.RefusedException;
@@ -54,6 +55,9 @@ import java.util.stream.Collectors;
 
 /** Objects, pods, volumes and nodes of one cluster, without Kubernetes. Whatever must never happen fails the test at the moment it is done. */
 final class ModelWorld implements ClusterRuntime, RevisionStore {
+  /** The kinds of successors that fail their dry run. */
+  Set<Successor.Kind> rejectedSuccessors = Set.of();
+
   /** A pod. */
   static final class Pod {
     String uid;
@@ -485,6 +489,11 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
     scheduler.ifPresent(model -> pod.node = model.schedule(action.member()));
     pods.put(action.member(), pod);
     configs.put(action.member(), pod.file);
+  }
+
+  @Override
+  public Optional<String> rejection(Successor successor) {
+    return Optional.of("exceeded quota").filter(_ -> rejectedSuccessors.contains(successor.kind()));
   }
 
   @Override

@@ -16,10 +16,10 @@ public final class Guards {
   private static final Guard REST = new Rested();
   private static final List<Guard> STATE =
       List.of(LEASE, new LeaderAgreed(), new SameCluster(), new NothingInFlight(), new EveryoneAnswered(), new QuorumWithout(), new IntactCopyRemains(),
-          new SoundCopyRemains(), new SmallLag());
+          new SoundCopyRemains(), new SmallLag(), new SuccessorAdmitted());
   private static final List<Guard> ALL =
       List.of(LEASE, new LeaderAgreed(), new SameCluster(), new NothingInFlight(), new EveryoneAnswered(), new QuorumWithout(), new IntactCopyRemains(),
-          new SoundCopyRemains(), new SmallLag(), new NotBackupSource(), REST);
+          new SoundCopyRemains(), new SmallLag(), new NotBackupSource(), REST, new SuccessorAdmitted());
 
   private Guards() {}
 

@@ -18,6 +18,7 @@ import io.kvorum.operator.plan.MoveState;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.Steps;
+import io.kvorum.operator.plan.VolumeGrowth;
 import io.kvorum.operator.plan.VolumeHealth;
 import io.kvorum.operator.plan.guard.Guards;
 import java.time.Duration;
@@ -140,6 +141,9 @@ public final class AddMember implements Procedure {
     }
     if (member.otherStorageClass()) {
       return Optional.of("its volume is of a storage class that is no longer wanted");
+    }
+    if (VolumeGrowth.waitsForFormerSize(situation, member)) {
+      return Optional.of("it has got no volume, and storage.size has been lowered");
     }
     if (isOverdueMove(situation, action) && member.pod().filter(pod -> !pod.node().isEmpty()).isEmpty()) {
       return Optional.of("it got no place on a node that would improve the spread: " + member.pod().map(PodState::waitingReason).orElse(action.outcome()));

@@ -22,6 +22,7 @@ import io.kvorum.operator.plan.Rollout;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.SpecCheck;
 import io.kvorum.operator.plan.Steps;
+import io.kvorum.operator.plan.VolumeGrowth;
 import io.kvorum.operator.plan.guard.Guards;
 import java.time.Duration;
 import java.util.Optional;
@@ -32,7 +33,7 @@ import java.util.Optional;
  * <ol>
  *   <li>Transfer: when it leads and others vote, leadership moves first; without confirmation nothing is restarted.
  *   <li>Stop: the guards hold once more, unless it serves nobody; its pod is deleted by uid.
- *   <li>Start: once that pod is gone, a new one on the same claim with the same identity.
+ *   <li>Start: once that pod is gone, a new one on the same claim with the same identity. A volume that grows only while detached comes first ({@link VolumeGrowth}).
  *   <li>Await: ready, the right id, the right version, little lag. A pod of yet another template is stopped again: the user has corrected something.
  * </ol>
  *
@@ -87,6 +88,9 @@ public final class RestartMember implements Procedure {
       stop(situation, action, member, pod.get(), draft);
     } else if (member.volumeLost()) {
       draft.failed();
+    } else if (VolumeGrowth.staysDetached(situation, member)) {
+      draft.progress(Reason.RESIZING_VOLUMES, VolumeGrowth.describeWait(member));
+      draft.current(action);
     } else if (pod.isEmpty() && action.step().equals(START) && MemberProgress.isLate(situation, action)) {
       draft.event(EventReason.DEADLINE_EXCEEDED, member.name(), "the new pod of " + member.name() + " could not be created in time; see the Ready condition");
       draft.failed();

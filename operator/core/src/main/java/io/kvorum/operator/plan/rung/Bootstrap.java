@@ -18,6 +18,7 @@ import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.SpecCheck;
 import io.kvorum.operator.plan.Steps;
+import io.kvorum.operator.plan.VolumeGrowth;
 import io.kvorum.operator.plan.procedure.RestoreInPlace;
 import java.time.Duration;
 import java.util.List;
@@ -74,7 +75,7 @@ public final class Bootstrap implements Rung {
         "the first member is " + action.member() + (source(situation).isPresent() ? ", created from " + origin(situation) + waiting : ""));
     if (seed.isEmpty()) {
       create(situation, action, draft);
-    } else if (seed.get().volumeLost() || waitsForFormerClass(situation, seed.get())) {
+    } else if (seed.get().volumeLost() || waitsForFormerStorage(situation, seed.get())) {
       discard(situation, seed.get(), draft);
     } else {
       form(situation, action, seed.get(), draft);
@@ -82,9 +83,11 @@ public final class Bootstrap implements Rung {
     return true;
   }
 
-  /** The user has corrected the storage class, and the seed never got a volume of the former one. */
-  private static boolean waitsForFormerClass(Situation situation, MemberView seed) {
-    return left(situation).isEmpty() && seed.id() == 0 && seed.otherStorageClass() && !seed.claim().orElseThrow().bound();
+  /** The user has corrected the storage class or the size, and the seed never got a volume of the former one. */
+  private static boolean waitsForFormerStorage(Situation situation, MemberView seed) {
+    boolean discarding = situation.currentAction().filter(action -> action.step().equals("Discard")).isPresent();
+    boolean corrected = discarding || seed.otherStorageClass() || VolumeGrowth.waitsForFormerSize(situation, seed);
+    return left(situation).isEmpty() && seed.id() == 0 && corrected && !seed.claim().orElseThrow().bound();
   }
 
   /** What the first member is made from; empty for an empty cluster. */

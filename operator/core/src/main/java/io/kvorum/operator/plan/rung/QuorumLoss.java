@@ -20,6 +20,7 @@ import io.kvorum.operator.plan.RestartOrder;
 import io.kvorum.operator.plan.RevisionTrials;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.Steps;
+import io.kvorum.operator.plan.VolumeGrowth;
 import io.kvorum.operator.plan.procedure.Aftermath;
 import io.kvorum.operator.plan.procedure.RecoverQuorum;
 import java.time.Duration;
@@ -89,7 +90,9 @@ public final class QuorumLoss implements Rung {
         : trial.member() + " tries a change of the spec, so correct or revert that change if the member does not start"));
     Optional<MemberView> missing = missingPod(situation);
     Optional<MemberView> wrong = wrongPod(situation);
-    if (missing.isPresent()) {
+    if (missing.isPresent() && situation.voterCount() == 1 && VolumeGrowth.staysDetached(situation, missing.get())) {
+      draft.progress(Reason.RESIZING_VOLUMES, VolumeGrowth.describeWait(missing.get()));
+    } else if (missing.isPresent()) {
       draft.act(new Action.StartPod(
           missing.get().name(), missing.get().spec().initialPeers(), missing.get().spec().clusterToken(), StartMode.EXISTING));
     } else if (wrong.isPresent()) {

@@ -51,7 +51,7 @@ public final class RollingUpdate implements Rung {
       draft.progress(Reason.WAITING_FOR_USER, failure);
       Optional<MemberView> stuck = situation.members().stream()
           .filter(member -> situation.updatedByRestart(member) && member.pod().orElseThrow().lacksImage() && !member.unreachable()).findFirst();
-      stuck.ifPresent(member -> RestartMember.begin(situation, draft, member, Rollout.cause(member)));
+      stuck.ifPresent(member -> RestartMember.begin(situation, draft, member, Rollout.cause(situation, member)));
       return stuck.isPresent();
     }
     List<MemberView> left = Rollout.left(situation);
@@ -87,7 +87,7 @@ public final class RollingUpdate implements Rung {
         return true;
       }
       if (situation.updatedByRestart(next) || !situation.outdated(next)) {
-        RestartMember.begin(situation, draft, next, Rollout.cause(next));
+        RestartMember.begin(situation, draft, next, Rollout.cause(situation, next));
         return true;
       }
     }
@@ -124,13 +124,16 @@ public final class RollingUpdate implements Rung {
     Optional<Blocked> blocked = Guards.all(situation, Guard.Kind.RESTART, next);
     if (blocked.isPresent()) {
       draft.blocked(blocked.get(), "restarting " + next.name());
+      if (blocked.get().guard() == GuardId.SUCCESSOR_ADMITTED) {
+        return keepUp(situation, draft);
+      }
       // Two voters on the way to one: neither can be spared, so the other change goes first.
       return !(blocked.get().guard() == GuardId.QUORUM_REMAINS && situation.voterCount() > situation.wantedVoters());
     }
     if (!begun) {
       draft.event(EventReason.ROLLOUT_STARTED, "", "restarting the members " + names(left));
     }
-    RestartMember.begin(situation, draft, next, Rollout.cause(next));
+    RestartMember.begin(situation, draft, next, Rollout.cause(situation, next));
     return true;
   }
 

@@ -16,10 +16,12 @@ import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.SpecCheck;
 import io.kvorum.operator.plan.StandbyFacts;
+import io.kvorum.operator.plan.VolumeGrowth;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 
 /**
  * What disturbs nobody: a voter's missing pod is started, voters go behind the client Service, alarms of members that are gone are disarmed, claims grow one by
@@ -28,9 +30,6 @@ import java.util.Optional;
  */
 public final class Upkeep implements Rung {
   private static final Duration RELOAD_EVERY = Duration.ofSeconds(5);
-
-  /** A claim that was refused more is asked for it again this much later. */
-  static final Duration GROW_AGAIN = Duration.ofMinutes(5);
 
   @Override
   public boolean decide(Situation situation, Draft draft) {
@@ -113,11 +112,13 @@ public final class Upkeep implements Rung {
 
   private static boolean grow(Situation situation, Draft draft) {
     long wanted = situation.spec().storage().bytes();
-    List<MemberView> small = situation.members().stream()
-        .filter(member -> member.claim()
-            .map(claim -> claim.bound() && claim.requestedBytes() < wanted && !claim.lost() && !claim.terminating() && !refused(situation, claim)).orElse(false))
-        .toList();
-    Optional<MemberView> growing = situation.members().stream().filter(member -> member.claim().map(Upkeep::grows).orElse(false)).findFirst();
+    Optional<MemberView> corrected = whose(situation, VolumeGrowth::asksTooMuch).stream().findFirst();
+    if (corrected.isPresent()) {
+      draft.act(new Action.GrowClaim(corrected.get().name(), wanted));
+      return true;
+    }
+    List<MemberView> small = whose(situation, VolumeGrowth::asksTooLittle);
+    Optional<MemberView> growing = whose(situation, VolumeGrowth::comesFirst).stream().findFirst();
     if (growing.isPresent() && draft.progress() == Reason.STABLE) {
       draft.progress(Reason.RESIZING_VOLUMES, "the volume of " + growing.get().name() + " grows");
     }
@@ -133,12 +134,8 @@ public final class Upkeep implements Rung {
     return true;
   }
 
-  private static boolean refused(Situation situation, ClaimState claim) {
-    return claim.resizeProblem().map(problem -> situation.at().isBefore(problem.at().plus(GROW_AGAIN))).orElse(false);
-  }
-
-  private static boolean grows(ClaimState claim) {
-    return claim.bound() && !claim.lost() && claim.actualBytes() < claim.requestedBytes() && !claim.fileSystemResizePending();
+  private static List<MemberView> whose(Situation situation, BiPredicate<Situation, ClaimState> test) {
+    return situation.members().stream().filter(member -> member.claim().filter(claim -> test.test(situation, claim)).isPresent()).toList();
   }
 
   /** One after the other, and another each time: one that never takes it does not keep the rest from it. */

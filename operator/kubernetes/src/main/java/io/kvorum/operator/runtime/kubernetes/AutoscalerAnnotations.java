@@ -1,5 +1,6 @@
 package io.kvorum.operator.runtime.kubernetes;
 
+import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.plan.EvictionSafety;
@@ -13,11 +14,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 
 /**
  * Tells the cluster autoscaler when it may evict a member. By default it evicts no pod of a custom
  * controller. A member that can never move safely gets no annotation, and a value that someone else
- * has set stays. Karpenter evicts any pod by default, so it is told when it must not.
+ * has set stays. Karpenter evicts any pod by default, so it is told when it must not. It obeys that
+ * even on a node that it is already deleting, which a single member would hold forever.
  */
 final class AutoscalerAnnotations {
   static final String SAFE_TO_EVICT = "cluster-autoscaler.kubernetes.io/safe-to-evict";
@@ -34,7 +37,11 @@ final class AutoscalerAnnotations {
     this.writes = writes;
   }
 
-  void apply(Situation situation, List<Pod> pods, List<Refusal> refusals) {
+  void apply(
+      Situation situation,
+      List<Pod> pods,
+      List<Refusal> refusals,
+      Function<String, Optional<Node>> nodes) {
     Map<String, String> fromSpec = situation.spec().podTemplate().annotations();
     boolean safe =
         EvictionSafety.isSafe(situation)
@@ -52,7 +59,13 @@ final class AutoscalerAnnotations {
         changes.putAll(changes(pod, applies ? Boolean.toString(evictable) : ""));
       }
       if (!fromSpec.containsKey(DO_NOT_DISRUPT)) {
-        changes.putAll(karpenterChanges(pod, safe));
+        boolean mustLeave =
+            situation.spec().replicas() == 1
+                && Optional.ofNullable(pod.getSpec().getNodeName())
+                    .flatMap(nodes)
+                    .filter(Node::isMarkedForDeletion)
+                    .isPresent();
+        changes.putAll(karpenterChanges(pod, safe || mustLeave));
       }
       if (!changes.isEmpty()) {
         RefusedException.tolerate(() -> writes.annotate(pod, changes));

@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.api.model.PersistentVolumeClaimCondition;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.operator.observe.Observation.ResizeProblem;
+import io.kvorum.operator.observe.Observation.ResizeProblem.Kind;
 import java.net.HttpURLConnection;
 import java.time.Clock;
 import java.time.Instant;
@@ -29,7 +30,9 @@ final class ClaimGrowth {
 
   private final Writes writes;
   private final Clock clock;
-  private final Map<String, ResizeProblem> refused = new HashMap<>();
+  private final Map<String, Refused> refused = new HashMap<>();
+
+  private record Refused(Quantity size, ResizeProblem problem) {}
 
   ClaimGrowth(Writes writes, Clock clock) {
     this.writes = writes;
@@ -45,13 +48,17 @@ final class ClaimGrowth {
         throw e;
       }
       String message = e.getStatus() == null || e.getStatus().getMessage() == null ? e.getMessage() : e.getStatus().getMessage();
-      refused.put(claim.getMetadata().getUid(), new ResizeProblem(bounded(message), clock.instant()));
+      refused.put(claim.getMetadata().getUid(), new Refused(size, new ResizeProblem(bounded(message), clock.instant(), Kind.REFUSED)));
     }
   }
 
-  Optional<ResizeProblem> problem(PersistentVolumeClaim claim) {
-    ResizeProblem refusal = refused.get(claim.getMetadata().getUid());
-    return refusal != null ? Optional.of(refusal) : reported(claim);
+  /** The refusal of another size is no problem, and neither is the failure of a volume that has the wanted size. */
+  Optional<ResizeProblem> problem(PersistentVolumeClaim claim, Quantity wanted) {
+    Refused refusal = refused.get(claim.getMetadata().getUid());
+    if (refusal != null && refusal.size().compareTo(wanted) == 0) {
+      return Optional.of(refusal.problem());
+    }
+    return reported(claim).filter(_ -> Surroundings.storage(claim.getStatus().getCapacity()) < wanted.getNumericalAmount().longValue());
   }
 
   /** What Kubernetes itself says of a claim that was asked for more. */
@@ -59,16 +66,17 @@ final class ClaimGrowth {
     if (claim.getStatus() == null) {
       return Optional.empty();
     }
+    Map<String, String> states = claim.getStatus().getAllocatedResourceStatuses();
+    String state = states == null ? "" : states.getOrDefault("storage", "");
     for (PersistentVolumeClaimCondition condition : claim.getStatus().getConditions()) {
       if (ERRORS.contains(condition.getType()) && "True".equals(condition.getStatus())) {
         String since = condition.getLastTransitionTime();
         String message = condition.getMessage() == null || condition.getMessage().isEmpty() ? condition.getType() : condition.getMessage();
-        return Optional.of(new ResizeProblem(bounded(message), since == null ? Instant.EPOCH : Instant.parse(since)));
+        Kind kind = state.equals("ControllerResizeInProgress") ? Kind.RETRIED : Kind.FAILED;
+        return Optional.of(new ResizeProblem(bounded(message), since == null ? Instant.EPOCH : Instant.parse(since), kind));
       }
     }
-    Map<String, String> states = claim.getStatus().getAllocatedResourceStatuses();
-    String state = states == null ? "" : states.getOrDefault("storage", "");
-    return DEAD_ENDS.stream().anyMatch(state::endsWith) ? Optional.of(new ResizeProblem(state, Instant.EPOCH)) : Optional.empty();
+    return DEAD_ENDS.stream().anyMatch(state::endsWith) ? Optional.of(new ResizeProblem(state, Instant.EPOCH, Kind.FAILED)) : Optional.empty();
   }
 
   private static String bounded(String message) {

@@ -169,7 +169,7 @@ final class ClusterReader {
         Surroundings.claim(
             claim,
             all,
-            growth.problem(claim),
+            growth.problem(claim, cluster.getSpec().storage().size()),
             StorageClasses.differs(cluster, claim),
             clock.instant());
     return state.withVolumeTerminating(!state.member().isEmpty() && deletions.isDeleting(claim));

@@ -31,9 +31,11 @@ import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.Placement;
 import io.kvorum.operator.observe.RestoreSources;
 import io.kvorum.operator.observe.StoreState;
+import io.kvorum.operator.observe.Successor;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Situation;
+import io.kvorum.operator.plan.StorageHealth;
 import io.kvorum.operator.plan.VolumeHealth;
 import io.kvorum.operator.plan.rung.Rebalancing;
 import io.kvorum.operator.runtime.CertificateKeeper;
@@ -255,7 +257,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
         .withPlacement(fewNodes ? placement(pods()) : lastRead.placement());
     // The plan does not show what applyBase would make of these.
     boolean same = secrets.lastReadVersions().equals(readSecrets) && seen.claims().equals(lastRead.claims()) && seen.placement().reachable().equals(lastRead.placement().reachable());
-    return Optional.of(seen).filter(_ -> same && seen.operations().isEmpty());
+    return Optional.of(seen).filter(_ -> same && seen.operations().isEmpty() && own.stream().noneMatch(Node::isMarkedForDeletion));
   }
 
   /** Whether the API server has exactly these objects with the cluster's label. It sends only their metadata. */
@@ -383,7 +385,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     base.apply(cluster, members, pods(), this::effective, member -> certificates.stamp(cluster, member));
     correctImages(new Situation(observation));
     base.claims(cluster, reader.cachedClaims());
-    autoscaler.apply(new Situation(observation), pods(), refusals.present());
+    autoscaler.apply(new Situation(observation), pods(), refusals.present(), installation.caches()::node);
     RefusedException.tolerate(() -> hold.apply(cluster, members));
     access = certificates.access(cluster);
     reader.cachedClaims().stream()
@@ -472,6 +474,21 @@ public final class KubernetesRuntime implements ClusterRuntime {
   @Override
   public Optional<Observation.ClaimState> currentClaim(String member) {
     return find(member).flatMap(one -> reader.currentClaim(cluster, one));
+  }
+
+  @Override
+  public Optional<String> rejection(Successor successor) {
+    boolean restart = successor.kind() == Successor.Kind.POD;
+    Effective next = effective(restart ? successor.member() : "");
+    List<Pod> running = pods().stream().filter(pod -> pod.getMetadata().getName().equals(successor.member())).toList();
+    Optional<KvorumMember> replaced = find(successor.member()).filter(_ -> !restart);
+    if (storageClasses.missing(cluster, replaced.stream().toList(), seenClaims)) {
+      return Optional.of(StorageHealth.missingClass(new Situation(lastRead)));
+    }
+    return replaced.flatMap(member -> lifecycle.claimRejection(cluster, member, successor.kind() == Successor.Kind.MEMBER))
+        .map(why -> "the API server would reject the new PVC: " + why)
+        .or(() -> memberPods.rejection(certificates.forNewPods(next.cluster()), members, running, next.defaults(), mayServe())
+            .map(why -> "the API server would reject the new pod: " + why));
   }
 
   @Override

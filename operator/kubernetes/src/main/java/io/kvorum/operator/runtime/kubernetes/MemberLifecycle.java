@@ -69,14 +69,33 @@ final class MemberLifecycle {
             claim));
     if (existingClaim.isEmpty()) {
       // The PVC comes first, because a member without one counts as having lost its data.
-      var pvc = Storage.claim(cluster, action.member(), claim, cluster.getSpec().storage().size());
-      if (StorageClasses.lacksAttributesClass(client, cluster)) {
-        pvc.getSpec().setVolumeAttributesClassName(null);
-      }
-      writes.create(pvc);
+      writes.create(newClaim(cluster, action.member()));
     }
     writes.create(member);
     existingClaim.flatMap(reader::claimNamed).ifPresent(adopter::takeBack);
+  }
+
+  private PersistentVolumeClaim newClaim(KvorumCluster cluster, String member) {
+    String name = Names.claim(member, cluster.getMetadata().getUid());
+    var claim = Storage.claim(cluster, member, name, cluster.getSpec().storage().size());
+    if (StorageClasses.lacksAttributesClass(client, cluster)) {
+      claim.getSpec().setVolumeAttributesClassName(null);
+    }
+    return claim;
+  }
+
+  /**
+   * Returns why the API server would reject the PVC of the member that replaces this one.
+   *
+   * @param freesClaim whether the replaced member's PVC is deleted first
+   */
+  Optional<String> claimRejection(
+      KvorumCluster cluster, KvorumMember replaced, boolean freesClaim) {
+    String next = target.name() + "-" + cluster.known().nextMemberOrdinal();
+    return Preflight.rejection(
+        client,
+        newClaim(cluster, next),
+        claim(cluster, replaced).filter(_ -> freesClaim).stream().toList());
   }
 
   void adopt(KvorumCluster cluster, Action.AdoptMember action) {

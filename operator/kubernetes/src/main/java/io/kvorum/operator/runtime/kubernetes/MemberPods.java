@@ -67,8 +67,7 @@ final class MemberPods {
     Pod pod = pod(cluster, members, member, action, defaults, mayServe);
     PodPlacement placement = new PodPlacement(cluster, members, reader.nodes());
     // If a policy forbids the steering, a member that has lost its pod for a move must still start.
-    Predicate<Pod> admitted =
-        steered -> PodPreflight.rejection(client, steered, List.of()).isEmpty();
+    Predicate<Pod> admitted = steered -> Preflight.rejection(client, steered, List.of()).isEmpty();
     writes.create(placement.steered(pod).filter(admitted.or(placement::joins)).orElse(pod));
   }
 
@@ -88,7 +87,7 @@ final class MemberPods {
       String token = byName.get(name).getSpec().clusterToken();
       var action = new Action.StartPod(name, peers, token, StartMode.EXISTING);
       Pod next = pod(cluster, members, byName.get(name), action, defaults, mayServe);
-      Optional<String> rejection = PodPreflight.rejection(client, next, running);
+      Optional<String> rejection = Preflight.rejection(client, next, running);
       if (rejection.isPresent()) {
         return rejection;
       }

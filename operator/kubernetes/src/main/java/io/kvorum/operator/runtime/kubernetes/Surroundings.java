@@ -262,7 +262,7 @@ final class Surroundings {
     return since == null || !now.isBefore(Instant.parse(since).plus(FILE_SYSTEM));
   }
 
-  private static long storage(Map<String, Quantity> amounts) {
+  static long storage(Map<String, Quantity> amounts) {
     return amounts == null || !amounts.containsKey("storage") ? 0 : amounts.get("storage").getNumericalAmount().longValue();
   }
 

@@ -51,4 +51,11 @@ class ClaimGrowthTest {
     assertThat(ClaimGrowth.reported(with("NodeResizeError", "True", "x".repeat(5000))).orElseThrow().message()).hasSize(512);
     assertThat(ClaimGrowth.reported(new PersistentVolumeClaimBuilder().build())).isEmpty();
   }
+
+  @ParameterizedTest
+  @CsvSource({"ControllerResizeInProgress, RETRIED", "ControllerResizeInfeasible, FAILED", "NodeResizePending, FAILED"})
+  void onlyAnExpansionThatIsStillInProgressIsRetried(String state, ResizeProblem.Kind kind) {
+    PersistentVolumeClaim claim = with("ControllerResizeError", "True", "no").edit().editStatus().addToAllocatedResourceStatuses("storage", state).endStatus().build();
+    assertThat(ClaimGrowth.reported(claim).orElseThrow().kind()).isEqualTo(kind);
+  }
 }

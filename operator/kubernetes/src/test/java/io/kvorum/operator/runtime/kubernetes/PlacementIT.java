@@ -71,6 +71,25 @@ class PlacementIT extends ApiServerFixture {
   }
 
   @Test
+  void aSingleMemberLetsKarpenterFinishDeletingItsNode() {
+    spec("replicas: 1", "");
+    nodes("a1");
+    join(1);
+    var node = client.nodes().withName(namespace + "-a1");
+    node.patch(MERGE, json("metadata: {finalizers: [karpenter.sh/termination]}"));
+    pass();
+    assertThat(pod().getMetadata().getAnnotations())
+        .containsEntry(AutoscalerAnnotations.DO_NOT_DISRUPT, "true");
+
+    node.delete();
+    taint("a1", "karpenter.sh/disrupted");
+    pass();
+    node.patch(MERGE, json("metadata: {finalizers: []}"));
+    assertThat(pod().getMetadata().getAnnotations())
+        .doesNotContainKey(AutoscalerAnnotations.DO_NOT_DISRUPT);
+  }
+
+  @Test
   void aDrainedMemberSharesANodeUnlessTheSpreadIsMandatory() {
     spec("replicas: 3", "");
     nodes("a1", "a2", "a3");

@@ -175,9 +175,6 @@ final class ClusterFile {
   }
 
   private static void changes(KvorumClusterSpec spec, KvorumClusterSpec before, List<String> faults) {
-    if (volumeBytes(spec) > 0 && volumeBytes(spec) < before.storage().bytes()) {
-      faults.add("spec.storage.size cannot be reduced");
-    }
     if (spec.tls().client().on() != before.tls().client().on() || spec.tls().peer().on() != before.tls().peer().on()) {
       faults.add("spec.tls: with kvorum up, TLS cannot be enabled or disabled after the cluster is created");
     }

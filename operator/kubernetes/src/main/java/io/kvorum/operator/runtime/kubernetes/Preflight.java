@@ -1,6 +1,8 @@
 package io.kvorum.operator.runtime.kubernetes;
 
 import io.fabric8.kubernetes.api.model.Container;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -15,30 +17,31 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Creates a member's next pod in a dry run, before a rolling update deletes the running one. */
-final class PodPreflight {
+/** Creates a member's next pod or PVC in a dry run, before its predecessor is deleted. */
+final class Preflight {
   private static final Pattern QUOTA =
       Pattern.compile("exceeded quota: \\S+, requested: (\\S+), used: (\\S+), limited: (\\S+)");
 
-  private PodPreflight() {}
+  private Preflight() {}
 
-  /** Returns why the API server would reject the pod once one of the outdated pods is gone. */
-  static Optional<String> rejection(KubernetesClient client, Pod next, List<Pod> outdated) {
+  /** Returns why the API server would reject the object once one of the outdated ones is gone. */
+  static <T extends HasMetadata> Optional<String> rejection(
+      KubernetesClient client, T next, List<T> outdated) {
     try {
       client.resource(next).dryRun().create();
       return Optional.empty();
     } catch (KubernetesClientException e) {
-      // The name and the ResourceQuota are checked last, and the running pod still takes up both.
+      // The name and the ResourceQuota are checked last, and the predecessor still takes up both.
       String message = RefusalTracker.message(e);
       return e.getCode() == HttpURLConnection.HTTP_CONFLICT
-              || outdated.stream().anyMatch(pod -> fitsWithout(pod, message))
+              || outdated.stream().anyMatch(old -> fitsWithout(old, message))
           ? Optional.empty()
           : Optional.of(message);
     }
   }
 
-  /** Whether the message is about a ResourceQuota that has room once the running pod is gone. */
-  private static boolean fitsWithout(Pod running, String message) {
+  /** Whether the message is about a ResourceQuota that has room once the predecessor is gone. */
+  private static boolean fitsWithout(HasMetadata old, String message) {
     Matcher quota = QUOTA.matcher(message);
     if (!quota.find()) {
       return message.contains("exceeded quota");
@@ -53,7 +56,10 @@ final class PodPreflight {
                   requested
                       .getValue()
                       .add(used.getOrDefault(resource, BigDecimal.ZERO))
-                      .subtract(share(running, resource));
+                      .subtract(
+                          old instanceof Pod pod
+                              ? share(pod, resource)
+                              : share((PersistentVolumeClaim) old, resource));
               return needed.compareTo(limited.getOrDefault(resource, needed)) <= 0;
             });
   }
@@ -64,6 +70,18 @@ final class PodPreflight {
         .collect(
             Collectors.toMap(
                 entry -> entry[0], entry -> new Quantity(entry[1]).getNumericalAmount()));
+  }
+
+  /** Returns what the PVC uses of a resource, which may be limited to a storage class. */
+  private static BigDecimal share(PersistentVolumeClaim claim, String resource) {
+    String byClass = ".storageclass.storage.k8s.io/";
+    if (resource.contains(byClass)
+        && !resource.startsWith(claim.getSpec().getStorageClassName() + byClass)) {
+      return BigDecimal.ZERO;
+    }
+    return resource.endsWith("persistentvolumeclaims")
+        ? BigDecimal.ONE
+        : BigDecimal.valueOf(Surroundings.storage(claim.getSpec().getResources().getRequests()));
   }
 
   /** Returns an upper bound of what the pod uses of a resource, such as limits.memory. */
