@@ -194,6 +194,9 @@ rules:
 - apiGroups: [apps]
   resources: [deployments, replicasets, statefulsets, daemonsets]
   verbs: [get]
+- apiGroups: [apps]
+  resources: [replicasets, controllerrevisions]
+  verbs: [list]
 - apiGroups: [batch]
   resources: [cronjobs]
   verbs: [get]
@@ -590,7 +593,7 @@ webhooks:
   failurePolicy: Ignore
   matchPolicy: Equivalent
   reinvocationPolicy: IfNeeded
-  sideEffects: None
+  sideEffects: NoneOnDryRun
   timeoutSeconds: 5
   rules:
   - apiGroups: [""]
@@ -618,7 +621,7 @@ webhooks:
       port: 443
   failurePolicy: Ignore
   matchPolicy: Equivalent
-  sideEffects: None
+  sideEffects: NoneOnDryRun
   timeoutSeconds: 5
   rules:
   - apiGroups: [apps]

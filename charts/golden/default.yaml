@@ -169,6 +169,9 @@ rules:
 - apiGroups: [apps]
   resources: [deployments, replicasets, statefulsets, daemonsets]
   verbs: [get]
+- apiGroups: [apps]
+  resources: [replicasets, controllerrevisions]
+  verbs: [list]
 - apiGroups: [batch]
   resources: [cronjobs]
   verbs: [get]
@@ -579,7 +582,7 @@ webhooks:
   failurePolicy: Ignore
   matchPolicy: Equivalent
   reinvocationPolicy: IfNeeded
-  sideEffects: None
+  sideEffects: NoneOnDryRun
   timeoutSeconds: 5
   rules:
   - apiGroups: [""]
@@ -607,7 +610,7 @@ webhooks:
       port: 443
   failurePolicy: Ignore
   matchPolicy: Equivalent
-  sideEffects: None
+  sideEffects: NoneOnDryRun
   timeoutSeconds: 5
   rules:
   - apiGroups: [apps]

@@ -367,6 +367,9 @@ rules:
 - apiGroups: [apps]
   resources: [deployments, replicasets, statefulsets, daemonsets]
   verbs: [get]
+- apiGroups: [apps]
+  resources: [replicasets, controllerrevisions]
+  verbs: [list]
 - apiGroups: [batch]
   resources: [cronjobs]
   verbs: [get]
@@ -458,6 +461,9 @@ rules:
 - apiGroups: [apps]
   resources: [deployments, replicasets, statefulsets, daemonsets]
   verbs: [get]
+- apiGroups: [apps]
+  resources: [replicasets, controllerrevisions]
+  verbs: [list]
 - apiGroups: [batch]
   resources: [cronjobs]
   verbs: [get]
@@ -908,7 +914,7 @@ webhooks:
   failurePolicy: Fail
   matchPolicy: Equivalent
   reinvocationPolicy: IfNeeded
-  sideEffects: None
+  sideEffects: NoneOnDryRun
   timeoutSeconds: 5
   rules:
   - apiGroups: [""]
@@ -941,7 +947,7 @@ webhooks:
       port: 443
   failurePolicy: Ignore
   matchPolicy: Equivalent
-  sideEffects: None
+  sideEffects: NoneOnDryRun
   timeoutSeconds: 5
   rules:
   - apiGroups: [apps]

@@ -37,7 +37,7 @@ webhooks:
   failurePolicy: {{ .Values.injection.failurePolicy }}
   matchPolicy: Equivalent
   reinvocationPolicy: IfNeeded
-  sideEffects: None
+  sideEffects: NoneOnDryRun
   timeoutSeconds: 5
   rules:
   - apiGroups: [""]
@@ -61,7 +61,7 @@ webhooks:
       port: 443
   failurePolicy: Ignore
   matchPolicy: Equivalent
-  sideEffects: None
+  sideEffects: NoneOnDryRun
   timeoutSeconds: 5
   rules:
   - apiGroups: [apps]

@@ -13,6 +13,7 @@ import io.kvorum.operator.runtime.kubernetes.KubernetesWebhook;
 import io.kvorum.operator.runtime.kubernetes.WorkloadCaches;
 import io.kvorum.operator.webhook.Admission;
 import io.kvorum.operator.webhook.DrainDeadlock;
+import io.kvorum.operator.webhook.RefusalEvents;
 import io.kvorum.operator.webhook.ServingKeeper;
 import io.kvorum.operator.webhook.WebhookServer;
 import io.vertx.core.Vertx;
@@ -55,12 +56,17 @@ final class WebhookProcess implements AutoCloseable {
     KubernetesWebhook objects =
         new KubernetesWebhook(client, new KubernetesWebhook.Place(namespace, service + "-webhook", service + "-" + namespace), settings.namespaces(), clusterDns(settings));
     Leaf leaf = new Leaf(COMMON_NAME, names(service, namespace, settings.defaults().clusterDomain()), List.of());
-    server = new WebhookServer(vertx, settings.webhookPort(), new Admission(objects, settings.defaults(), settings.failurePolicy())::answer);
+    RefusalEvents refusals = new RefusalEvents();
+    server = new WebhookServer(vertx, settings.webhookPort(), new Admission(objects, settings.defaults(), settings.failurePolicy(), refusals)::answer);
     keeper =
         new ServingKeeper(
             objects, new ServingKeeper.Place(namespace, service + "-webhook", leaf), new Issuer(new SecureRandom()), clock, leads, server::show);
-    InjectionWatch watch = new InjectionWatch(clock, objects, settings.defaults(), new EventPublisher(client, clock, settings.instance())::publishOnce);
-    report = () -> watch.report(leads.getAsBoolean() ? workloads.agentPods() : List.of(), pod -> client.resource(pod).get());
+    EventPublisher events = new EventPublisher(client, clock, settings.instance());
+    InjectionWatch watch = new InjectionWatch(clock, objects, settings.defaults(), events::publishOnce);
+    report = () -> {
+      refusals.publish(objects, events);
+      watch.report(leads.getAsBoolean() ? workloads.agentPods() : List.of(), pod -> client.resource(pod).get());
+    };
     DrainDeadlock deadlock = new DrainDeadlock(settings.instance(), node -> cordoned(client.nodes().withName(node).get()));
     drainDeadlocked = () -> deadlock.observe(replicas(client, namespace), clock.instant());
   }

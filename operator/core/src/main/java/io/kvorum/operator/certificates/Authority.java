@@ -102,7 +102,7 @@ public record Authority(Phase phase, KeyPairPem signer, Optional<KeyPairPem> oth
       boolean notYetValid = now.isBefore(certificate.getNotBefore().toInstant()) && now.isAfter(signer.parsed().getNotBefore().toInstant()) && now.isAfter(leavesAfter);
       return !asked && !notYetValid
           && (now.isBefore(renewal) || !renewable)
-          && certificate.getSubjectX500Principal().getName().equals("CN=" + wanted.commonName())
+          && certificate.getSubjectX500Principal().getName().equals(wanted.subject())
           && names(certificate).equals(wanted.subjectAlternativeNames());
     } catch (GeneralSecurityException | IllegalArgumentException e) {
       return false;

@@ -17,6 +17,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Date;
 import java.util.List;
+import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.X500NameBuilder;
 import org.bouncycastle.asn1.x500.style.BCStyle;
 import org.bouncycastle.asn1.x509.BasicConstraints;
@@ -79,7 +80,7 @@ public final class Issuer {
 
   private X509v3CertificateBuilder builder(X509Certificate signer, Leaf leaf, Instant now, Instant end, PublicKey key)
       throws CertIOException, GeneralSecurityException {
-    var subject = new X500NameBuilder().addRDN(BCStyle.CN, leaf.commonName()).build();
+    X500Name subject = leaf.commonName().isEmpty() ? new X500Name(leaf.subject()) : new X500NameBuilder().addRDN(BCStyle.CN, leaf.commonName()).build();
     var builder =
         new JcaX509v3CertificateBuilder(
             new JcaX509CertificateHolder(signer).getSubject(),

@@ -11,7 +11,7 @@ import org.bouncycastle.util.IPAddress;
 /**
  * What a leaf certificate says of its holder. It serves for both ends of a connection.
  *
- * @param commonName the subject's common name; the store takes it for a user's name when users are enabled and certificates are demanded
+ * @param commonName the subject's common name; the store takes it for a user's name when users are enabled and certificates are demanded; empty for an agent that logs in with a password
  * @param dnsNames host names, wildcards allowed
  * @param addresses IP addresses
  */
@@ -32,6 +32,11 @@ public record Leaf(String commonName, List<String> dnsNames, List<String> addres
     Stream<String> names = hosts.stream().filter(host -> !IPAddress.isValid(host) && !host.contains(":"));
     Stream<String> more = hosts.stream().filter(IPAddress::isValid).map(Leaf::canonical);
     return new Leaf(commonName, Stream.concat(dnsNames.stream(), names).toList(), Stream.concat(addresses.stream(), more).toList());
+  }
+
+  /** Returns the subject as X500Principal reports it. A subject must not be empty. */
+  public String subject() {
+    return commonName.isEmpty() ? "O=kvorum-agent" : "CN=" + commonName;
   }
 
   /** All names and addresses, written as X509Certificate reports them. */

@@ -113,6 +113,7 @@ public enum EventReason {
   USER_REMOVED(false),
   INJECTION_MISSING(true),
   INJECTION_INCOMPLETE(true),
+  INJECTION_REFUSED(true),
   EVICTED_FOR_INJECTION(false),
   OPERATION_STARTED(false),
   OPERATION_FINISHED(false),

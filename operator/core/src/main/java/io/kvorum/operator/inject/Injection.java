@@ -258,8 +258,17 @@ public final class Injection {
 
   /** Whether the pod has an agent that presents no client certificate. */
   public static boolean hasAgentWithoutCertificate(Pod pod) {
+    return hasAgentWithout(pod, "--cert=");
+  }
+
+  /** Whether the pod has an agent that cannot log in with a password. */
+  public static boolean hasAgentWithoutPassword(Pod pod) {
+    return hasAgentWithout(pod, "--user=");
+  }
+
+  private static boolean hasAgentWithout(Pod pod, String option) {
     return pod.getSpec().getInitContainers().stream()
-        .anyMatch(container -> container.getName().equals(Sidecar.CONTAINER) && container.getArgs().stream().noneMatch(argument -> argument.startsWith("--cert=")));
+        .anyMatch(container -> container.getName().equals(Sidecar.CONTAINER) && container.getArgs().stream().noneMatch(argument -> argument.startsWith(option)));
   }
 
   private Outcome patch(Sidecar sidecar) {

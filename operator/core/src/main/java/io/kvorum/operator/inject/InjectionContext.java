@@ -46,6 +46,14 @@ public interface InjectionContext {
     return List.of();
   }
 
+  /**
+   * Returns a bounded number of the workload's ReplicaSets or ControllerRevisions, or none if they
+   * cannot be read.
+   */
+  default List<? extends HasMetadata> revisions(HasMetadata workload, LabelSelector selector) {
+    return List.of();
+  }
+
   /** Returns the Job, or empty if it cannot be read. */
   default Optional<Job> job(String namespace, String name) {
     return Optional.empty();

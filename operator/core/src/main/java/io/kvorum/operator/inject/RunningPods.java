@@ -1,17 +1,24 @@
 package io.kvorum.operator.inject;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.LabelSelector;
 import io.fabric8.kubernetes.api.model.LabelSelectorBuilder;
 import io.fabric8.kubernetes.api.model.LabelSelectorRequirement;
 import io.fabric8.kubernetes.api.model.OwnerReference;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodTemplateSpec;
+import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.apps.DaemonSet;
 import io.fabric8.kubernetes.api.model.apps.Deployment;
 import io.fabric8.kubernetes.api.model.apps.ReplicaSet;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.kvorum.operator.desired.KubernetesJson;
+import io.kvorum.operator.workload.CredentialChoice;
 import io.kvorum.operator.workload.Declaration;
+import io.kvorum.operator.workload.ServedTemplates;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,14 +30,13 @@ import java.util.Set;
  * <ol>
  *   <li>A pod without a controller, or of a new Job, may not, because nothing would repair it.
  *   <li>A pod may replace a stopping pod of its controller that lacks its agent too.
- *   <li>Otherwise it may not while another pod has what it asks for, because it could replace that.
+ *   <li>A pod may if its template has had agents, so that a cause outside the workload blocks no
+ *       scale-up, drain or rollback.
+ *   <li>Otherwise it may not while a ready pod has what it asks for, because it could replace that.
  *   <li>A workload without such a pod has nothing to lose, and may have run without agents before.
  * </ol>
  */
 public final class RunningPods {
-  /** Argo Rollouts has a label that ends like that of Deployments. */
-  private static final String TEMPLATE_HASH = "pod-template-hash";
-
   private RunningPods() {}
 
   /** Returns whether the pod may be created without an agent. The lookup of pods may throw. */
@@ -52,16 +58,60 @@ public final class RunningPods {
     }
     return others.stream().noneMatch(RunningPods::isComplete)
         || others.stream()
-            .filter(other -> other.isMarkedForDeletion() && lacksAgent(other))
+            .filter(
+                other ->
+                    lacksAgent(other)
+                        ? other.isMarkedForDeletion()
+                        : sharesTemplate(other, reference.get()))
             .flatMap(other -> AgentRepair.controller(other).stream())
-            .anyMatch(owner -> owner.getUid().equals(reference.get().getUid()));
+            .anyMatch(owner -> owner.getUid().equals(reference.get().getUid()))
+        || ServedTemplates.hash(pod)
+            .filter(served(pod, namespace, others, facts)::contains)
+            .isPresent();
   }
 
-  /** Returns whether the workload, which would create this pod, has a pod to lose. */
-  static boolean anyComplete(HasMetadata workload, Pod next, InjectionContext facts) {
+  /** A Job and a ReplicaSet replace no pod because of its template, and need not have a hash. */
+  private static boolean sharesTemplate(Pod other, OwnerReference controller) {
+    return Injection.present(other)
+        && (isJob(controller) || controller.getKind().equals("ReplicaSet"));
+  }
+
+  /** Returns the hashes of the workload's templates that have had agents. */
+  private static List<String> served(
+      Pod pod, String namespace, List<Pod> others, InjectionContext facts) {
+    Optional<Secret> secret =
+        Declaration.of(pod.getMetadata(), namespace)
+            .flatMap(
+                asked ->
+                    CredentialChoice.of(pod, asked, facts::agentSecret, _ -> Optional.empty())
+                        .secret());
+    return ServedTemplates.of(secret, others.stream().filter(Injection::present).toList());
+  }
+
+  /** Returns whether the workload has a pod to lose to this one, whose template is no rollback. */
+  static boolean wouldLosePod(HasMetadata workload, Pod next, InjectionContext facts) {
     String namespace = workload.getMetadata().getNamespace();
-    return ofWorkload(next, facts.pods(namespace, selector(Optional.of(workload)))).stream()
-        .anyMatch(RunningPods::isComplete);
+    LabelSelector selector = selector(Optional.of(workload));
+    List<Pod> pods = ofWorkload(next, facts.pods(namespace, selector));
+    if (pods.stream().noneMatch(RunningPods::isComplete)) {
+      return false;
+    }
+    // The pods of a StatefulSet have the name of their ControllerRevision as their hash.
+    return facts.revisions(workload, selector).stream()
+        .filter(revision -> Replacement.from(workload, template(revision)).equals(next))
+        .map(revision -> ServedTemplates.hash(revision).orElse(revision.getMetadata().getName()))
+        .noneMatch(served(next, namespace, pods, facts)::contains);
+  }
+
+  /** Returns the template of a ReplicaSet or a ControllerRevision as its workload had it. */
+  private static PodTemplateSpec template(HasMetadata revision) {
+    JsonNode whole = KubernetesJson.mapper().valueToTree(revision);
+    JsonNode stored =
+        whole.at(revision instanceof ReplicaSet ? "/spec/template" : "/data/spec/template");
+    ObjectNode template =
+        stored instanceof ObjectNode object ? object : KubernetesJson.mapper().createObjectNode();
+    template.withObject("/metadata/labels").remove(ServedTemplates.TEMPLATE_HASH);
+    return KubernetesJson.mapper().convertValue(template.without("$patch"), PodTemplateSpec.class);
   }
 
   private static boolean isJob(OwnerReference owner) {
@@ -70,6 +120,7 @@ public final class RunningPods {
 
   private static boolean isComplete(Pod pod) {
     return !lacksAgent(pod)
+        && AgentState.ready(pod)
         && !pod.isMarkedForDeletion()
         && !Set.of("Succeeded", "Failed").contains(AgentState.phase(pod));
   }
@@ -101,7 +152,7 @@ public final class RunningPods {
           .build();
     }
     LabelSelector all = new LabelSelectorBuilder(own).build();
-    all.getMatchLabels().keySet().removeIf(label -> label.endsWith(TEMPLATE_HASH));
+    all.getMatchLabels().keySet().removeIf(label -> label.endsWith(ServedTemplates.TEMPLATE_HASH));
     return all;
   }
 
@@ -113,7 +164,8 @@ public final class RunningPods {
   private static String workload(Pod pod) {
     String name = AgentRepair.controller(pod).map(OwnerReference::getName).orElse("");
     for (Map.Entry<String, String> label : pod.getMetadata().getLabels().entrySet()) {
-      if (label.getKey().endsWith(TEMPLATE_HASH) && name.endsWith("-" + label.getValue())) {
+      if (label.getKey().endsWith(ServedTemplates.TEMPLATE_HASH)
+          && name.endsWith("-" + label.getValue())) {
         return name.substring(0, name.length() - label.getValue().length() - 1);
       }
     }

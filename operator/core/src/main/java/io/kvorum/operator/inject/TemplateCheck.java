@@ -98,7 +98,7 @@ public record TemplateCheck(boolean allowed, List<String> messages) {
         return false;
       }
     }
-    return RunningPods.anyComplete(workload, next, facts);
+    return RunningPods.wouldLosePod(workload, next, facts);
   }
 
   /** Kubernetes rounds a share of unavailable pods down, and a surge up. */

@@ -132,10 +132,15 @@ public final class AgentSecret {
   }
 
   /**
-   * What the certificate of a workload's agents says. Its name is the user's, which the store goes by when a call has no token; one that is too long for a certificate is
-   * a hash, which is nobody's name.
+   * What the certificate of a workload's agents says. The store takes its name for the user of a call without a token, and a certificate cannot be revoked. So it has no
+   * name if all agents have a password. A name that is nobody's would not do: the store would deny a call instead of asking for a login.
+   *
+   * @param byPassword whether all present and future agents log in with the password
    */
-  public static Leaf leaf(Workload workload) {
+  public static Leaf leaf(Workload workload, boolean byPassword) {
+    if (byPassword) {
+      return new Leaf("", List.of(), List.of());
+    }
     String user = workload.user();
     String name = user.length() <= COMMON_NAME ? user : Workload.USER_PREFIX + ServerOptions.sha256(user).substring(0, HASH);
     return new Leaf(name, List.of(), List.of());

@@ -42,6 +42,9 @@ class RolloutsTest implements InjectionContext {
     "web-old none, true",
     "web-old agent stopping, true",
     "web-old agent failed, true",
+    "web-old agent unready, true",
+    "web-new agent, true",
+    "web-old agent; web-new agent stopping, true",
     "web-canary-old agent, true",
     "web-old agent; web-new none, false",
     "web-old agent; web-old none stopping, false",
@@ -281,7 +284,7 @@ class RolloutsTest implements InjectionContext {
           ownerReferences: [{kind: ReplicaSet, name: %1$s, uid: %1$s, controller: true}]
           deletionTimestamp: %4$s
         spec: {initContainers: [{name: %5$s}]}
-        status: {phase: %6$s}
+        status: {phase: %6$s, conditions: [{type: Ready, status: '%7$s'}]}
         """
             .formatted(
                 owner,
@@ -289,7 +292,8 @@ class RolloutsTest implements InjectionContext {
                 description.contains("unlabelled") ? "" : ", kvorum.io/inject: kv",
                 description.contains("stopping") ? "'2026-03-01T12:00:00Z'" : "null",
                 description.contains("agent") ? Injection.CONTAINER : "other",
-                description.contains("failed") ? "Failed" : "Running"),
+                description.contains("failed") ? "Failed" : "Running",
+                description.contains("unready") ? "False" : "True"),
         Pod.class);
   }
 

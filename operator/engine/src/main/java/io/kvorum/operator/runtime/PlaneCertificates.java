@@ -231,11 +231,7 @@ final class PlaneCertificates {
         !distributed.containsAll(Bundle.parse(authority.signer().certificate()))
             && CertificateHolder.rejection(present.certificate(), distributed, Purpose.CLIENT, now)
                 .isEmpty()
-            && present
-                .parsed()
-                .getSubjectX500Principal()
-                .getName()
-                .equals("CN=" + wanted.commonName());
+            && present.parsed().getSubjectX500Principal().getName().equals(wanted.subject());
     return tooEarly ? present : renewed(authority, present, wanted, now);
   }
 

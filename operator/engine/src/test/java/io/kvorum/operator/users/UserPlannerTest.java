@@ -20,6 +20,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class UserPlannerTest {
   private static final String MTLS =
@@ -165,6 +167,25 @@ class UserPlannerTest {
     assertThat(world.store.users)
         .containsOnlyKeys(next.username())
         .doesNotContainKey(old.username());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "username: apisix", "authentication: Certificate"})
+  void noFieldOfADeletedSecretLogsIn(String kind) throws StoreException {
+    world.cluster(MTLS);
+    world.edit(READ_WRITE + "\n" + kind);
+    Login previous = provisioned();
+    String previousCertificate = world.value("tls.crt");
+    Login current = rotated();
+    String certificate = world.value("tls.crt");
+
+    world.secret = Optional.empty();
+    provisioned();
+
+    assertThat(List.of(previous, current)).noneMatch(world::works);
+    assertThat(List.of(previousCertificate, certificate))
+        .map(text -> text.substring(0, text.indexOf(" by ")))
+        .noneMatch(world.store.users::containsKey);
   }
 
   @Test

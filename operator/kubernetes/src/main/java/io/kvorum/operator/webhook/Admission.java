@@ -22,6 +22,8 @@ import io.kvorum.operator.inject.InjectionContext;
 import io.kvorum.operator.inject.Outcome;
 import io.kvorum.operator.inject.RunningPods;
 import io.kvorum.operator.inject.TemplateCheck;
+import io.kvorum.operator.workload.Declaration;
+import io.kvorum.operator.workload.Workload;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.util.Base64;
@@ -46,6 +48,7 @@ public final class Admission {
   private final InjectionContext facts;
   private final Defaults defaults;
   private final FailurePolicy policy;
+  private final RefusalEvents refusals;
 
   /** What happens to a pod that cannot get its agent. */
   public enum FailurePolicy {
@@ -56,7 +59,8 @@ public final class Admission {
   }
 
   /** @param facts may fail */
-  public Admission(InjectionContext facts, Defaults defaults, FailurePolicy policy) {
+  public Admission(InjectionContext facts, Defaults defaults, FailurePolicy policy, RefusalEvents refusals) {
+    this.refusals = refusals;
     this.policy = policy;
     this.facts = facts;
     this.defaults = defaults;
@@ -77,10 +81,22 @@ public final class Admission {
       }
       Class<? extends HasMetadata> kind = WORKLOADS.get(request.at("/object/kind").asText());
       AdmissionResponse response = (kind == null ? ofPod(request, json) : ofWorkload(request, kind, json)).withUid(uid).build();
+      if (!response.getAllowed() && !request.path("dryRun").asBoolean()) {
+        noteRefusal(request, kind == null, response.getStatus().getMessage(), json);
+      }
       return json.writeValueAsBytes(new AdmissionReviewBuilder().withApiVersion(VERSION).withKind("AdmissionReview").withResponse(response).build());
     } catch (IOException e) {
       throw new IllegalArgumentException("the request is not an AdmissionReview: " + e.getMessage(), e);
     }
+  }
+
+  private void noteRefusal(JsonNode request, boolean ofPod, String why, ObjectMapper json) throws JsonProcessingException {
+    String namespace = request.path("namespace").asText();
+    JsonNode object = request.get("object");
+    JsonNode template = object.at(object.at("/spec/jobTemplate").isObject() ? "/spec/jobTemplate/spec/template" : "/spec/template");
+    Pod pod = json.treeToValue(ofPod ? object : template, Pod.class);
+    String workload = ofPod ? Workload.of(pod, namespace).name() : object.at("/metadata/name").asText();
+    Declaration.of(pod.getMetadata(), namespace).ifPresent(asked -> refusals.add(asked, namespace + "/" + workload + " was refused, because " + why));
   }
 
   private Outcome decide(Pod pod, String namespace) {

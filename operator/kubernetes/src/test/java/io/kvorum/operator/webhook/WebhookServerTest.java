@@ -71,7 +71,7 @@ class WebhookServerTest {
                   }
                   return Optional.of(Examples.cluster("")).filter(one -> asked.name().equals("kv") && asked.namespace().equals("shop"));
                 },
-                Examples.DEFAULTS, policy)
+                Examples.DEFAULTS, policy, new RefusalEvents())
             ::answer);
   }
 
@@ -114,7 +114,7 @@ class WebhookServerTest {
             throw new KubernetesClientException("no answer");
           }
         };
-    byte[] answer = new Admission(unreadable, Examples.DEFAULTS, Admission.FailurePolicy.IGNORE).answer(review("kv", "").getBytes(StandardCharsets.UTF_8));
+    byte[] answer = new Admission(unreadable, Examples.DEFAULTS, Admission.FailurePolicy.IGNORE, new RefusalEvents()).answer(review("kv", "").getBytes(StandardCharsets.UTF_8));
 
     assertThat(JSON.readTree(answer).at("/response/allowed").toString()).isEqualTo("false");
   }

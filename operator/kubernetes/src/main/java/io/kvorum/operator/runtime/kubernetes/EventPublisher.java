@@ -54,7 +54,7 @@ public final class EventPublisher {
   }
 
   /** As above, once for each of these. */
-  void publishOnce(PlannedEvent event, HasMetadata about, String which) {
+  public void publishOnce(PlannedEvent event, HasMetadata about, String which) {
     String once = ServerOptions.sha256(about.getMetadata().getUid() + event.reason() + which).substring(0, ONCE);
     publish(event, about, new ObjectMetaBuilder().withName(Names.shortened(about.getMetadata().getName(), NAME - ONCE - 1) + "." + once));
   }

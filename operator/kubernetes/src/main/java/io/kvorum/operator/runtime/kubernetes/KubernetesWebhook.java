@@ -8,6 +8,9 @@ import io.fabric8.kubernetes.api.model.OwnerReference;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.admissionregistration.v1.MutatingWebhookConfiguration;
+import io.fabric8.kubernetes.api.model.apps.ControllerRevision;
+import io.fabric8.kubernetes.api.model.apps.Deployment;
+import io.fabric8.kubernetes.api.model.apps.ReplicaSet;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
@@ -139,6 +142,18 @@ public final class KubernetesWebhook implements WebhookObjects, InjectionContext
         .adapt(NamespacedKubernetesClient.class)
         .withRequestConfig(QUICK)
         .call(quick -> quick.pods().inNamespace(namespace).withLabelSelector(selector).list(new ListOptionsBuilder().withLimit(PODS_MAX).build()).getItems());
+  }
+
+  @Override
+  public List<? extends HasMetadata> revisions(HasMetadata workload, LabelSelector selector) {
+    Class<? extends HasMetadata> kind = workload instanceof Deployment ? ReplicaSet.class : ControllerRevision.class;
+    try {
+      return client.adapt(NamespacedKubernetesClient.class).withRequestConfig(QUICKER).call(quick ->
+          quick.resources(kind).inNamespace(workload.getMetadata().getNamespace()).withLabelSelector(selector).list(new ListOptionsBuilder().withLimit(PODS_MAX).build()).getItems());
+    } catch (KubernetesClientException e) {
+      LOG.log(Level.WARNING, "cannot list the revisions of {0}, so a rollback counts as a new template: {1}", new Object[] {workload.getMetadata().getName(), RefusalTracker.message(e)});
+      return List.of();
+    }
   }
 
   /** What cannot be read counts as absent. */

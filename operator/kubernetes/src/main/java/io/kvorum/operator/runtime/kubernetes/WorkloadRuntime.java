@@ -19,6 +19,7 @@ import io.kvorum.operator.desired.PodConfig;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.inject.AgentRepair;
+import io.kvorum.operator.inject.Injection;
 import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.runtime.CertificateKeeper;
 import io.kvorum.operator.runtime.StoreUsers;
@@ -36,6 +37,7 @@ import io.kvorum.operator.workload.AuthChange;
 import io.kvorum.operator.workload.CredentialChoice;
 import io.kvorum.operator.workload.Declaration;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
+import io.kvorum.operator.workload.ServedTemplates;
 import io.kvorum.operator.workload.Users;
 import io.kvorum.operator.workload.Verdict;
 import io.kvorum.operator.workload.Workload;
@@ -91,6 +93,9 @@ public final class WorkloadRuntime implements AutoCloseable {
   private volatile StoreAccess access = StoreAccess.PLAIN;
   private KvorumCluster cluster;
   private List<Endpoint> endpoints = List.of();
+
+  /** The pods that have an agent and have not ended, during a pass. */
+  private Map<Workload, List<Pod>> injected = Map.of();
   /** What the last plan was made from, if it found every workload served. */
   private List<Object> settledInputs = List.of();
   /** What the access was derived from, which takes parsing certificates. */
@@ -139,7 +144,9 @@ public final class WorkloadRuntime implements AutoCloseable {
   /** Observes, decides and acts once. The cluster's cached Secrets serve only to find that there is nothing to do. */
   public Outcome pass(KvorumCluster seen) {
     cluster = seen;
-    return pass(installation.caches().secrets(ref.namespace(), ref.name()).filter(_ -> !InheritedUsers.applies(cluster)));
+    Outcome outcome = pass(installation.caches().secrets(ref.namespace(), ref.name()).filter(_ -> !InheritedUsers.applies(cluster)));
+    injected = Map.of();
+    return outcome;
   }
 
   private Outcome pass(Optional<List<Secret>> cached) {
@@ -297,7 +304,16 @@ public final class WorkloadRuntime implements AutoCloseable {
   }
 
   private WorkloadObservation observe(Optional<Users> read) {
-    List<PodSeen> pods = caches.agentPods(ref).stream().flatMap(pod -> seen(pod).stream()).toList();
+    List<PodSeen> pods = new ArrayList<>();
+    injected = new HashMap<>();
+    for (Pod pod : caches.agentPods(ref)) {
+      seen(pod).ifPresent(seen -> {
+        pods.add(seen);
+        if (!seen.ended() && Injection.present(pod)) {
+          injected.computeIfAbsent(seen.workload(), _ -> new ArrayList<>()).add(pod);
+        }
+      });
+    }
     Map<Workload, Secret> cached = new HashMap<>();
     caches.agentSecrets(ref).forEach(secret -> AgentSecret.workload(secret).ifPresent(workload -> cached.put(workload, secret)));
     pods.forEach(pod -> cached.computeIfAbsent(pod.workload(), workload -> caches.agentSecret(workload).orElse(null)));
@@ -324,7 +340,8 @@ public final class WorkloadRuntime implements AutoCloseable {
 
   private SecretSeen seen(Workload workload, Secret secret) {
     Content now = AgentSecret.content(secret);
-    boolean current = now.trusted().equals(trusted()) && Objects.equals(now.certificate(), certificate(workload, now)) && AgentSecret.marked(secret);
+    boolean current = now.trusted().equals(trusted()) && Objects.equals(now.certificate(), certificate(workload, now)) && AgentSecret.marked(secret)
+        && ServedTemplates.recorded(secret).equals(ServedTemplates.wanted(secret, injected.getOrDefault(workload, List.of())));
     return new SecretSeen(AgentSecret.cluster(secret), !now.password().isEmpty(), current && !lacksPassword(now), AgentSecret.justRestored(secret, installation.clock().instant()));
   }
 
@@ -345,7 +362,8 @@ public final class WorkloadRuntime implements AutoCloseable {
     if ((!needsCertificates() && now.certificate().isEmpty()) || !certificates.issuesForClients(cluster)) {
       return now.certificate();
     }
-    return Optional.of(certificates.clientCertificate(cluster, now.certificate().orElse(new KeyPairPem("", "")), AgentSecret.leaf(workload)));
+    boolean byPassword = AgentSecret.needsPassword(cluster.getSpec()) && injected.getOrDefault(workload, List.of()).stream().noneMatch(Injection::hasAgentWithoutPassword);
+    return Optional.of(certificates.clientCertificate(cluster, now.certificate().orElse(new KeyPairPem("", "")), AgentSecret.leaf(workload, byPassword)));
   }
 
   private void act(List<WorkloadAction> actions, WorkloadObservation observed, List<String> failures) {
@@ -437,9 +455,10 @@ public final class WorkloadRuntime implements AutoCloseable {
     Map<String, Object> data = new HashMap<>(wanted.getData());
     Set<String> old = present.getData() == null ? Set.of() : present.getData().keySet();
     old.stream().filter(key -> !wanted.getData().containsKey(key)).forEach(key -> data.put(key, null));
+    String templates = ServedTemplates.wanted(present, injected.getOrDefault(workload, List.of()));
     Map<String, Object> about =
         Map.of(
-            "labels", wanted.getMetadata().getLabels(), "annotations", Map.of(AgentSecret.UID, present.getMetadata().getUid()), "resourceVersion",
+            "labels", wanted.getMetadata().getLabels(), "annotations", Map.of(AgentSecret.UID, present.getMetadata().getUid(), ServedTemplates.ANNOTATION, templates), "resourceVersion",
             present.getMetadata().getResourceVersion());
     client.resource(present).patch(PatchContext.of(PatchType.JSON_MERGE), Serialization.asJson(Map.of("metadata", about, "data", data)));
   }

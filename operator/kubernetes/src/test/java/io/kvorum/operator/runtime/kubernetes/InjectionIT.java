@@ -11,7 +11,9 @@ import io.fabric8.kubernetes.api.model.LimitRange;
 import io.fabric8.kubernetes.api.model.NamespaceBuilder;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodStatus;
 import io.fabric8.kubernetes.api.model.Quantity;
+import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.admission.v1.AdmissionResponse;
 import io.fabric8.kubernetes.api.model.admission.v1.AdmissionResponseBuilder;
 import io.fabric8.kubernetes.api.model.admission.v1.AdmissionReviewBuilder;
@@ -33,15 +35,20 @@ import io.kvorum.operator.certificates.Authority;
 import io.kvorum.operator.certificates.Issuer;
 import io.kvorum.operator.certificates.Leaf;
 import io.kvorum.operator.certificates.Pem;
+import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.dns.ClusterDns;
 import io.kvorum.operator.inject.Injection;
 import io.kvorum.operator.inject.MeshInjector;
 import io.kvorum.operator.inject.Outcome.Operation;
 import io.kvorum.operator.webhook.Admission;
+import io.kvorum.operator.webhook.RefusalEvents;
 import io.kvorum.operator.webhook.ServingKeeper;
 import io.kvorum.operator.webhook.WebhookServer;
+import io.kvorum.operator.workload.AgentSecret;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
+import io.kvorum.operator.workload.ServedTemplates;
+import io.kvorum.operator.workload.Workload;
 import io.vertx.core.Vertx;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -53,9 +60,11 @@ import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -71,6 +80,7 @@ class InjectionIT extends ApiServerFixture {
   private static final String NAME = "kvorum-operator-kvorum-system";
   private static final Defaults DEFAULTS = new Defaults("kvorum/kvorum", "cluster.local");
   private static final Leaf LEAF = new Leaf("kvorum-webhook", List.of("kvorum-operator.kvorum-system.svc"), List.of("127.0.0.1"));
+  private static final RefusalEvents REFUSALS = new RefusalEvents();
   private static final AtomicInteger REVIEWS = new AtomicInteger();
 
   private static volatile Instant now = Instant.now();
@@ -96,7 +106,7 @@ class InjectionIT extends ApiServerFixture {
     Config config = new ConfigBuilder(client.getConfiguration()).withImpersonateUsername("system:serviceaccount:" + HOME + ":kvorum-operator").build();
     operator = new KubernetesClientBuilder().withConfig(config).build();
     objects = new KubernetesWebhook(operator, new KubernetesWebhook.Place(HOME, "kvorum-operator-webhook", NAME), Set.of(), ClusterDns.UNKNOWN);
-    Admission admission = new Admission(objects, DEFAULTS, Admission.FailurePolicy.IGNORE);
+    Admission admission = new Admission(objects, DEFAULTS, Admission.FailurePolicy.IGNORE, REFUSALS);
     server =
         new WebhookServer(vertx, 0, review -> {
           // The controllers of earlier tests may still be trying to create pods.
@@ -354,7 +364,7 @@ class InjectionIT extends ApiServerFixture {
   void aRolloutWithAMistakeKeepsTheOldPodAndItsDeploymentSaysWhy(String label) {
     awaitWebhook();
     apply("Deployment", "web", "", label, "");
-    Pod old = onlyPod("web");
+    Pod old = ready(onlyPod("web"));
 
     apply("Deployment", "web", "", "kvorum.io/inject: kv", "kvorum.io/agent-port: none");
 
@@ -362,6 +372,7 @@ class InjectionIT extends ApiServerFixture {
         client.apps().deployments().inNamespace(namespace).withName("web").get().getStatus().getConditions().stream()
             .anyMatch(one -> one.getType().equals("ReplicaFailure") && one.getMessage().contains("kvorum.io/agent-port must be a number")));
     assertThat(pods("web")).extracting(pod -> pod.getMetadata().getUid()).containsExactly(old.getMetadata().getUid());
+    awaitRefusalOnTheCluster("/web was refused, because the pod cannot get its kvorum-agent: kvorum.io/agent-port must be a number");
   }
 
   @ParameterizedTest
@@ -369,12 +380,59 @@ class InjectionIT extends ApiServerFixture {
   void aChangeThatWouldStopAPodFirstIsRefused(String kind, String spec) {
     awaitWebhook();
     apply(kind, "web", spec, "kvorum.io/inject: kv", "");
-    await(() -> kind.equals("CronJob") || !pods("web").isEmpty());
+    if (!kind.equals("CronJob")) {
+      ready(onlyPod("web"));
+    }
 
     assertThatThrownBy(() -> apply(kind, "web", spec, "kvorum.io/inject: kv", "kvorum.io/agent-port: none"))
         .hasMessageContainingAll("the change would stop working pods", "kvorum.io/agent-port must be a number");
     assertThatThrownBy(() -> apply(kind, "web", spec, "kvorum.io/inject: mistyped", "")).hasMessageContaining("there is no KvorumCluster");
     apply(kind, "web", spec, "kvorum.io/inject: kv", "kvorum.io/agent-port: '12379'");
+    awaitRefusalOnTheCluster("/web was refused, because the change would stop working pods");
+  }
+
+  private static Pod ready(Pod pod) {
+    report(pod, Serialization.unmarshal("phase: Running\nconditions: [{type: Ready, status: 'True'}]\n", PodStatus.class));
+    return pod;
+  }
+
+  private void awaitRefusalOnTheCluster(String text) {
+    await(() -> {
+      REFUSALS.publish(objects, new EventPublisher(operator, Clock.systemUTC(), "it"));
+      return client.events().v1().events().inNamespace(namespace).list().getItems().stream()
+          .anyMatch(event -> "InjectionRefused".equals(event.getReason()) && event.getRegarding().getName().equals("kv") && event.getNote().contains(text));
+    });
+  }
+
+  private Pod awaitPod(String revision, Predicate<Pod> which) {
+    Predicate<Pod> wanted = which.and(pod -> revision.equals(pod.getMetadata().getLabels().get("revision")));
+    await(() -> pods("web").stream().anyMatch(wanted));
+    return pods("web").stream().filter(wanted).findFirst().orElseThrow();
+  }
+
+  @ParameterizedTest
+  @CsvSource(delimiter = '|', value = {"StatefulSet | podManagementPolicy: Parallel,", "Deployment | strategy: {type: Recreate},"})
+  void aTemplateThatHasHadAgentsScalesAndIsRolledBackWhileNoPodCanGetOne(String kind, String spec) {
+    awaitWebhook();
+    BiConsumer<String, Integer> deploy = (revision, replicas) -> apply(kind, "web", spec + " replicas: " + replicas + ",", "kvorum.io/inject: kv, revision: " + revision, "");
+    deploy.accept("first", 1);
+    Pod first = ready(awaitPod("first", Injection::present));
+    // The reconciler of workloads does not run here.
+    Secret secret = AgentSecret.of(new Workload(namespace, "web"), new ClusterRef(namespace, "kv"), new AgentSecret.Content("", "", Optional.empty()));
+    secret.getMetadata().getAnnotations().put(ServedTemplates.ANNOTATION, ServedTemplates.wanted(secret, List.of(first)));
+    client.resource(secret).create();
+    deploy.accept("second", 1);
+    ready(awaitPod("second", Injection::present));
+    client.resources(KvorumCluster.class).inNamespace(namespace).withName("kv").delete();
+
+    deploy.accept("second", 2);
+    Pod added = ready(awaitPod("second", pod -> !Injection.present(pod)));
+    assertThat(client.pods().resource(added).evict()).isTrue();
+    ready(awaitPod("second", pod -> !Injection.present(pod) && !pod.getMetadata().getUid().equals(added.getMetadata().getUid())));
+    assertThatThrownBy(() -> deploy.accept("third", 2)).hasMessageContaining("the change would stop working pods");
+
+    deploy.accept("first", 2);
+    awaitPod("first", pod -> !Injection.present(pod));
   }
 
   @ParameterizedTest

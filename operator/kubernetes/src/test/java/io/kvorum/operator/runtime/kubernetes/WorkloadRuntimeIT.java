@@ -216,7 +216,7 @@ class WorkloadRuntimeIT extends ApiServerFixture {
     apply("auth: {enabled: true}, tls: {client: {mode: Managed, clientAuth: Required}}");
     pod(namespace, "web", Map.of());
     look();
-    assertThat(Pem.certificates(text(SECRET, Secrets.CERTIFICATE)).getFirst().getSubjectX500Principal().getName()).isEqualTo("CN=" + user());
+    assertThat(Pem.certificates(text(SECRET, Secrets.CERTIFICATE)).getFirst().getSubjectX500Principal().getName()).isEqualTo("O=kvorum-agent");
     String before = text(SECRET, Secrets.KEY);
     look();
     assertThat(text(SECRET, Secrets.KEY)).isEqualTo(before);
@@ -224,6 +224,38 @@ class WorkloadRuntimeIT extends ApiServerFixture {
     apply("auth: {enabled: true}, tls: {client: {mode: Managed}}");
     look();
     assertThat(text(SECRET, Secrets.KEY)).isEqualTo(before);
+  }
+
+  @Test
+  void theCertificateNamesTheUserOnlyWhileAnAgentHasNoPassword() {
+    Supplier<String> subject = () -> Pem.certificates(text(SECRET, Secrets.CERTIFICATE)).getFirst().getSubjectX500Principal().getName();
+    apply("auth: {enabled: false}, tls: {client: {mode: Managed, clientAuth: Required}}");
+    client.resource(asking("old", "kv").editSpec().addNewInitContainerLike(asking("old", "kv").buildSpec().getContainers().getFirst())
+        .withName(Injection.CONTAINER).withArgs("--cert=tls.crt").endInitContainer().endSpec().build()).create();
+    look();
+    assertThat(subject.get()).isEqualTo("CN=" + user());
+
+    apply("auth: {enabled: true}, tls: {client: {mode: Managed, clientAuth: Required}}");
+    admitted("new", "kv");
+    look();
+    assertThat(subject.get()).isEqualTo("CN=" + user());
+
+    delete("old");
+    look();
+    assertThat(subject.get()).isEqualTo("O=kvorum-agent");
+  }
+
+  @Test
+  void theSecretRemembersTheTemplatesThatHaveHadAgents() {
+    for (String hash : List.of("first", "second")) {
+      client.resource(asking(hash, "kv").editMetadata().addToLabels("pod-template-hash", hash).endMetadata().editSpec()
+          .addNewInitContainerLike(asking(hash, "kv").buildSpec().getContainers().getFirst()).withName(Injection.CONTAINER).endInitContainer().endSpec().build()).create();
+      look();
+    }
+    client.resource(asking("none", "kv").editMetadata().addToLabels("pod-template-hash", "none").endMetadata().build()).create();
+    delete("first");
+    look();
+    assertThat(secret().getMetadata().getAnnotations()).containsEntry("kvorum.io/served-templates", "second,first");
   }
 
   @Test

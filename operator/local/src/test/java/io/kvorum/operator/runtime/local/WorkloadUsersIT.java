@@ -4,13 +4,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.fabric8.kubernetes.api.model.Secret;
+import io.grpc.ChannelCredentials;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.TlsChannelCredentials;
 import io.grpc.stub.MetadataUtils;
+import io.kvorum.operator.certificates.Issuer;
+import io.kvorum.operator.certificates.KeyPairPem;
 import io.kvorum.operator.crd.InjectionSpec;
+import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.runtime.StoreUsers;
 import io.kvorum.operator.store.StoreAdmin.StoreException;
+import io.kvorum.operator.workload.AgentSecret;
 import io.kvorum.operator.workload.Declaration;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.kvorum.operator.workload.Workload;
@@ -26,8 +34,16 @@ import io.kvorum.protocol.etcdserverpb.AuthenticateRequest;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -36,6 +52,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -144,6 +161,53 @@ class WorkloadUsersIT {
     lab.users().removeRole(lab.endpoints(), WEB.user());
     settle();
     assertThat(get(login(WEB, secrets.get(WEB)), "web/a", "")).isEqualTo("1");
+  }
+
+  @Test
+  void noFieldOfADeletedSecretLogsIn() throws Exception {
+    lab.security("auth: {enabled: true}\n  tls: {client: {clientAuth: Required}}");
+    lab.want(1, List.of());
+    channel.shutdownNow();
+    URI url = URI.create(lab.endpoints().getFirst().clientUrl());
+    String before = lab.pods().getFirst().uid();
+    lab.until("a member that demands certificates", status -> lab.pods().stream().anyMatch(pod -> pod.ready() && !pod.uid().equals(before)) && status.currentAction() == null);
+    Secret ca = new ObjectFiles<>(lab.data().resolve("tls/secrets"), Secret.class).all().stream()
+        .filter(one -> one.getMetadata().getName().equals(Names.authority("lab", Names.Plane.CLIENT))).findFirst().orElseThrow();
+    Function<Boolean, ManagedChannel> connect = byPassword -> {
+      KeyPairPem pair = new Issuer(new SecureRandom()).leaf(Secrets.authority(ca).signer(), AgentSecret.leaf(WEB, byPassword), Instant.now(), Duration.ofDays(1));
+      return Grpc.newChannelBuilderForAddress(url.getHost(), url.getPort(), credentials(pair)).build();
+    };
+    pods.add(pod(WEB, "web/", ""));
+    settle();
+    PutRequest write = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("web/a")).build();
+    Call withoutToken = () -> KVGrpc.newBlockingStub(channel).withDeadlineAfter(10, TimeUnit.SECONDS).put(write);
+    // An agent without a password depends on this.
+    channel = connect.apply(false);
+    withoutToken.run();
+    channel.shutdownNow();
+
+    channel = connect.apply(true);
+    String password = secrets.get(WEB);
+    String token = login(WEB, password);
+    put(token, "web/a", "1");
+    secrets.put(WEB, "of the new Secret");
+    settle();
+
+    // This is also the error upon which an agent logs in.
+    refused(withoutToken, "INVALID_ARGUMENT: etcdserver: user name is empty");
+    refused(() -> login(WEB, password), "INVALID_ARGUMENT: etcdserver: authentication failed, invalid user ID or password");
+    refused(() -> put(token, "web/a", "2"), "UNAUTHENTICATED: etcdserver: invalid auth token");
+    put(login(WEB, secrets.get(WEB)), "web/a", "3");
+  }
+
+  private ChannelCredentials credentials(KeyPairPem pair) {
+    Function<String, InputStream> pem = text -> new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
+    try {
+      return TlsChannelCredentials.newBuilder().trustManager(pem.apply(lab.kv().access().tls().orElseThrow().trusted()))
+          .keyManager(pem.apply(pair.certificate()), pem.apply(pair.key())).build();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private interface Call {
