@@ -56,7 +56,7 @@ spec:
                 type: "object"
               deadlineSeconds:
                 default: 3600
-                description: "How many seconds the operation may take without progress of a member before it fails. Default: 3600."
+                description: "How many seconds the operation may wait for its start, and then run without progress of a member, before it fails. Default: 3600."
                 maximum: 2147483647
                 minimum: 1
                 type: "integer"

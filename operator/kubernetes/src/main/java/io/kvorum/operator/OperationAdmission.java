@@ -17,9 +17,8 @@ import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.crd.KvorumOperationStatusBuilder;
 import io.kvorum.operator.observe.Unsupported;
-import io.kvorum.operator.plan.Operation;
-import io.kvorum.operator.plan.OperationHistory;
-import io.kvorum.operator.plan.OperationHistory.Verdict;
+import io.kvorum.operator.plan.task.OperationHistory;
+import io.kvorum.operator.plan.task.OperationHistory.Verdict;
 import io.kvorum.operator.runtime.kubernetes.OperationRecords;
 import io.kvorum.operator.runtime.kubernetes.RestoredOperations;
 import java.time.Clock;
@@ -126,7 +125,7 @@ public final class OperationAdmission implements Reconciler<KvorumOperation> {
         KvorumOperationStatusBuilder.builder(operation.known())
             .observedGeneration(operation.getMetadata().getGeneration())
             .phase(verdict.phase())
-            .type(Unsupported.in(operation).isEmpty() ? Operation.type(operation.getSpec()) : "")
+            .type(Unsupported.in(operation).isEmpty() ? operation.getSpec().type() : "")
             .finishedAt(Api.time(clock.instant()))
             .message(verdict.message())
             .build());

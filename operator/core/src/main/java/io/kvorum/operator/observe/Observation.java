@@ -288,6 +288,9 @@ public record Observation(
    * @param phase of a change of the CAs
    */
   public record Certificates(Phase phase, List<Certificate> certificates, TrustProgress progress) {
+    /** The name of the CA's certificate. */
+    public static final String AUTHORITY = "ca";
+
     /** Nothing is managed. */
     public static final Certificates NONE = new Certificates(Phase.STABLE, List.of(), TrustProgress.NONE);
 

@@ -195,6 +195,19 @@ public final class Draft {
     return operations.containsKey(name) || current.filter(action -> action.operation().equals(name)).isPresent();
   }
 
+  /** Whether this plan has ended the operation. */
+  public boolean hasEnded(KvorumOperation operation) {
+    return operations.getOrDefault(operation.getMetadata().getName(), KvorumOperationStatus.EMPTY).phase().isFinal();
+  }
+
+  /** Shows the step of a running operation, unless its status already does. */
+  public void running(KvorumOperation operation, String step, String message) {
+    KvorumOperationStatus old = operation.known();
+    if (old.phase() != KvorumOperationStatus.Phase.RUNNING || !old.step().equals(step) || !old.message().equals(message)) {
+      operation(operation, KvorumOperationStatus.Phase.RUNNING, step, message);
+    }
+  }
+
   /** An operation's new status. */
   public void operation(KvorumOperation operation, KvorumOperationStatus.Phase phase, String step, String message) {
     operation(operation, phase, step, message, "");
@@ -207,7 +220,7 @@ public final class Draft {
     operations.put(
         operation.getMetadata().getName(),
         KvorumOperationStatusBuilder.builder(old)
-            .observedGeneration(operation.getMetadata().getGeneration()).phase(phase).type(Operation.type(operation.getSpec())).step(step).startedAt(started)
+            .observedGeneration(operation.getMetadata().getGeneration()).phase(phase).type(operation.getSpec().type()).step(step).startedAt(started)
             .finishedAt(phase.isFinal() ? Api.time(at) : "").message(message).reached(reached).build());
     if (old.phase() != phase) {
       EventReason reason = switch (phase) {
@@ -216,7 +229,7 @@ public final class Draft {
         case FAILED -> EventReason.OPERATION_FAILED;
         case REJECTED -> EventReason.OPERATION_REJECTED;
       };
-      event(reason, "", operation.getMetadata().getName() + ": " + (message.isEmpty() ? Operation.type(operation.getSpec()) : message));
+      event(reason, "", operation.getMetadata().getName() + ": " + (message.isEmpty() ? operation.getSpec().type() : message));
     }
     requeue(PROMPT);
   }

@@ -11,6 +11,7 @@ import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.crd.KvorumClusterStatus;
+import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.Observation.ClaimState;
 import io.kvorum.operator.observe.Observation.NodeState;
@@ -127,6 +128,11 @@ public final class Situation {
   /** The procedure that is under way. */
   public Optional<CurrentAction> currentAction() {
     return idle ? Optional.empty() : Optional.ofNullable(status().currentAction());
+  }
+
+  /** Returns the operation that has requested a procedure, unless it has ended or was deleted. */
+  public Optional<KvorumOperation> operationOf(CurrentAction action) {
+    return observation.operations().stream().filter(operation -> operation.getMetadata().getName().equals(action.operation())).findFirst();
   }
 
   /** Returns the same situation as it would be if the running procedure had ended. */

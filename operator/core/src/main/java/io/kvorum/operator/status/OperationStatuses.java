@@ -3,29 +3,33 @@ package io.kvorum.operator.status;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.CurrentAction;
-import io.kvorum.operator.crd.KvorumOperation;
-import io.kvorum.operator.crd.KvorumOperationSpec;
 import io.kvorum.operator.crd.KvorumOperationStatus;
 import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.crd.KvorumOperationStatusBuilder;
 import io.kvorum.operator.event.Readiness;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.observe.Observation;
-import io.kvorum.operator.plan.Operation;
+import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan;
 import io.kvorum.operator.plan.Plan.Reason;
+import io.kvorum.operator.plan.Situation;
+import io.kvorum.operator.plan.task.Task;
+import io.kvorum.operator.plan.task.Tasks;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Gives every waiting operation a message with the reason, whichever rule decided the reconcile.
+ * Gives every unfinished operation its current step and what it waits for, whichever rule decided
+ * the reconcile.
  */
 public final class OperationStatuses {
   private static final int MESSAGE_BYTES = 1_000;
+
+  /** The step of an operation between its procedures. */
+  private static final String WAIT = "Wait";
 
   private OperationStatuses() {}
 
@@ -35,30 +39,48 @@ public final class OperationStatuses {
     if (!observation.facts().holdsLease()) {
       return statuses;
     }
-    String running = plan.currentAction().map(CurrentAction::operation).orElse("");
-    Optional<String> older = Optional.empty();
-    for (KvorumOperation operation : observation.operations()) {
-      String name = operation.getMetadata().getName();
-      KvorumOperationStatus stored =
-          Objects.requireNonNullElse(operation.getStatus(), KvorumOperationStatus.EMPTY);
-      boolean queued = Operation.queued(operation.getSpec());
-      if (!statuses.containsKey(name)
-          && !name.equals(running)
-          && waits(operation.getSpec(), stored)) {
-        // It gets no startedAt and no Event yet, because its deadline begins when it runs.
-        KvorumOperationStatus waiting =
-            KvorumOperationStatusBuilder.builder(stored)
-                .observedGeneration(operation.getMetadata().getGeneration())
-                .type(Operation.type(operation.getSpec()))
-                .message(
-                    Text.bytes(message(plan, queued ? older : Optional.empty()), MESSAGE_BYTES))
-                .build();
-        if (!waiting.equals(operation.getStatus())) {
-          statuses.put(name, waiting);
+    Situation situation = new Situation(observation);
+    // An operation whose procedure ends in this reconcile gets its result in the next one.
+    String running =
+        plan.currentAction().or(situation::currentAction).map(CurrentAction::operation).orElse("");
+    for (Task.Lane lane : Task.Lane.values()) {
+      List<Task> tasks =
+          Tasks.waiting(situation, lane).stream()
+              .filter(
+                  task ->
+                      !statuses
+                          .getOrDefault(task.name(), task.operation().known())
+                          .phase()
+                          .isFinal())
+              .toList();
+      for (Task task : tasks) {
+        KvorumOperationStatus before = statuses.getOrDefault(task.name(), task.operation().known());
+        KvorumOperationStatusBuilder status =
+            KvorumOperationStatusBuilder.builder(before)
+                .observedGeneration(task.operation().getMetadata().getGeneration())
+                .type(task.operation().getSpec().type());
+        if (task.name().equals(running)) {
+          plan.currentAction()
+              .ifPresent(
+                  action -> status.step(action.step()).message(doing(situation, plan, action)));
+        } else if (lane == Task.Lane.MEMBERS) {
+          Task next =
+              tasks.stream()
+                  .filter(one -> one.name().equals(running))
+                  .findFirst()
+                  .orElse(tasks.getFirst());
+          status
+              .step(task.started() ? WAIT : "")
+              .message(
+                  waiting(plan, Optional.of(next).filter(one -> !one.name().equals(task.name()))));
+        } else if (before.phase() == Phase.PENDING) {
+          status.message(waiting(plan, Optional.empty()));
         }
-      }
-      if (older.isEmpty() && queued && !statuses.getOrDefault(name, stored).phase().isFinal()) {
-        older = Optional.of(name);
+        KvorumOperationStatus after =
+            status.message(Text.bytes(status.message(), MESSAGE_BYTES)).build();
+        if (statuses.containsKey(task.name()) || !after.equals(task.operation().getStatus())) {
+          statuses.put(task.name(), after);
+        }
       }
     }
     return statuses;
@@ -76,22 +98,30 @@ public final class OperationStatuses {
         .addTo(status.conditions(), status.observedGeneration(), now);
   }
 
-  /** Three types of operation also wait between their steps. The others set their own message. */
-  private static boolean waits(KvorumOperationSpec spec, KvorumOperationStatus status) {
-    return status.phase() == Phase.PENDING
-        || (status.phase() == Phase.RUNNING
-            && (spec.restart() != null
-                || spec.replaceMember() != null
-                || spec.rotateCertificates() != null));
+  private static String doing(Situation situation, Plan plan, CurrentAction action) {
+    if (plan.progress().reason() == Reason.PAUSED || plan.progress().message().isEmpty()) {
+      return waiting(plan, Optional.empty());
+    }
+    String pod =
+        situation
+            .member(action.member())
+            .flatMap(MemberView::pod)
+            .filter(found -> !found.waitingReason().isEmpty())
+            .map(found -> "; waits for the pod of " + found.member() + ": " + found.waitingReason())
+            .orElse("");
+    return plan.progress().text() + pod;
   }
 
-  private static String message(Plan plan, Optional<String> older) {
+  private static String waiting(Plan plan, Optional<Task> ahead) {
     Plan.Progress progress = plan.progress();
     if (progress.reason() == Reason.PAUSED) {
       return "waits until spec.paused of the cluster is false";
     }
-    if (older.isPresent()) {
-      return "waits for the older operation " + older.get();
+    if (ahead.isPresent()) {
+      return "waits for the "
+          + (ahead.get().replacesData() ? "urgent" : "older")
+          + " operation "
+          + ahead.get().name();
     }
     return switch (progress.reason()) {
       case STABLE -> "waits for the operator's current step";

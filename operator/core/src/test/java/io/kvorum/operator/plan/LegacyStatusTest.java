@@ -161,7 +161,7 @@ class LegacyStatusTest {
   void restartMember() {
     Scene ill = Scene.of(3).dead(2, "").current(action("heal"));
     assertThat(ill.plan().progress().reason()).isEqualTo(Reason.RECREATING);
-    Scene asked = Scene.of(3).current(action("restart"));
+    Scene asked = operation("restart", Map.of()).current(action("restart"));
     assertThat(asked.plan().progress().reason())
         .as("a user's words are no illness")
         .isEqualTo(Reason.ROLLING_UPDATE);
@@ -207,7 +207,8 @@ class LegacyStatusTest {
 
   @Test
   void defragmentAndRelieveQuota() {
-    assertThat(next(Scene.of(3), "defragment")).contains(new Action.Defragment("c-1"));
+    assertThat(next(operation("defragment", Map.of()), "defragment"))
+        .contains(new Action.Defragment("c-1"));
     Scene full = Scene.of(3);
     full.alarms.add(new ActiveAlarm(0x100, ActiveAlarm.Kind.NOSPACE));
     assertThat(next(full, "relieve")).contains(new Action.Compact(4000));
@@ -253,9 +254,9 @@ class LegacyStatusTest {
     Scene enforced = Scene.of(3);
     enforced.auth = Optional.of(true);
     assertThat(next(enforced, "disableAuth")).contains(new Action.DisableAuth());
-    assertThat(next(Scene.of(3), "rotate"))
+    assertThat(next(operation("rotateCertificates", Map.of("kind", "Leaf")), "rotate"))
         .contains(new Action.RotateCertificates(Certificates.Phase.REISSUE_LEAVES));
-    assertThat(next(Scene.of(3), "compact")).contains(new Action.Compact(1234));
+    assertThat(next(operation("compact", Map.of()), "compact")).contains(new Action.Compact(1234));
     assertThat(next(Scene.of(3), "compactBySchedule")).contains(new Action.Compact(2500));
   }
 

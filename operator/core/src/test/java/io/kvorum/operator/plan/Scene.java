@@ -200,7 +200,7 @@ final class Scene {
 
   Scene operation(String name, Map<String, Object> what) {
     KvorumOperation operation = new KvorumOperation();
-    operation.setMetadata(new ObjectMetaBuilder().withName(name).build());
+    operation.setMetadata(new ObjectMetaBuilder().withName(name).withUid("uid").build());
     operation.setSpec(Specs.of(what, KvorumOperationSpec.class));
     operations.add(operation);
     return this;

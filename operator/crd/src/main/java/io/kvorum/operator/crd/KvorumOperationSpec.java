@@ -9,6 +9,9 @@ import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /** What is to be done: exactly one task. */
 @RecordBuilder
@@ -34,7 +37,8 @@ public record KvorumOperationSpec(
         @Min(0)
         Integer ttlSecondsAfterFinished,
     @JsonPropertyDescription(
-            "How many seconds the operation may take without progress of a member before it fails.")
+            "How many seconds the operation may wait for its start, and then run without progress"
+                + " of a member, before it fails.")
         @Default("3600")
         @Min(1)
         Integer deadlineSeconds,
@@ -75,12 +79,39 @@ public record KvorumOperationSpec(
     deadlineSeconds = deadlineSeconds == null ? 3600 : deadlineSeconds;
   }
 
+  /** The field of one task. The name of its class is the operation's {@code status.type}. */
+  public sealed interface Request {}
+
+  /** Returns the task's field. It is empty for a task of a later release. */
+  public Optional<Request> request() {
+    return Stream.<Request>of(
+            transferLeader,
+            restart,
+            replaceMember,
+            defragment,
+            compact,
+            rotateCertificates,
+            recoverQuorum,
+            restoreInPlace,
+            verifyBackup,
+            promote,
+            follow)
+        .filter(Objects::nonNull)
+        .findFirst();
+  }
+
+  /** Returns the value of {@code status.type}, such as TransferLeader. */
+  public String type() {
+    return request().map(request -> request.getClass().getSimpleName()).orElse("");
+  }
+
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record TransferLeader(
       @JsonPropertyDescription(
               "Name of the member that should become the leader. Default: the operator chooses.")
           @Size(max = 63)
-          String to) {}
+          String to)
+      implements Request {}
 
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record Restart(
@@ -88,7 +119,8 @@ public record KvorumOperationSpec(
           List<@Size(max = 63) String> members,
       @JsonPropertyDescription("The reason for the restart, which appears in the Events.")
           @Size(max = 256)
-          String reason) {
+          String reason)
+      implements Request {
     public Restart {
       members = members == null ? List.of() : List.copyOf(members);
       reason = Api.orEmpty(reason);
@@ -103,7 +135,8 @@ public record KvorumOperationSpec(
               "Whether the member's PVC is kept, with the label kvorum.io/former-member-id. The"
                   + " cluster never uses it again.")
           @Default("false")
-          Boolean keepVolume) {
+          Boolean keepVolume)
+      implements Request {
     public ReplaceMember {
       keepVolume = keepVolume != null && keepVolume;
     }
@@ -112,7 +145,8 @@ public record KvorumOperationSpec(
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record Defragment(
       @JsonPropertyDescription("Names of the members. Default: all members.") @Size(max = 16)
-          List<@Size(max = 63) String> members) {
+          List<@Size(max = 63) String> members)
+      implements Request {
     public Defragment {
       members = members == null ? List.of() : List.copyOf(members);
     }
@@ -123,7 +157,8 @@ public record KvorumOperationSpec(
       @JsonPropertyDescription(
               "Revisions before this one are removed. Default: the newest revision.")
           @Min(1)
-          Long revision) {}
+          Long revision)
+      implements Request {}
 
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record RotateCertificates(
@@ -131,7 +166,8 @@ public record KvorumOperationSpec(
               "What to rotate: Leaf (the members' certificates) or CertificateAuthority (the CA,"
                   + " and then all certificates that it has issued).")
           @Required
-          Kind kind) {
+          Kind kind)
+      implements Request {
     /** What is renewed. */
     public enum Kind implements Api.Word {
       LEAF,
@@ -155,7 +191,8 @@ public record KvorumOperationSpec(
           @Min(1)
           Long minRevision,
       @JsonPropertyDescription("Must be true, to confirm that writes may be lost.") @Required
-          Boolean acknowledgeDataLoss) {
+          Boolean acknowledgeDataLoss)
+      implements Request {
     public RecoverQuorum {
       survivor = Api.orEmpty(survivor);
     }
@@ -173,7 +210,8 @@ public record KvorumOperationSpec(
           Long revision,
       @JsonPropertyDescription("Must be true, to confirm that writes after the backup are lost.")
           @Required
-          Boolean acknowledgeDataLoss) {}
+          Boolean acknowledgeDataLoss)
+      implements Request {}
 
   /** Lets a standby accept writes. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
@@ -186,7 +224,8 @@ public record KvorumOperationSpec(
       @JsonPropertyDescription(
               "Does not wait to see whether clients still renew leases at the source. Default: the"
                   + " annotation kvorum.io/skip-lease-check, or false.")
-          Boolean skipLeaseCheck) {
+          Boolean skipLeaseCheck)
+      implements Request {
     public Promote {
       force = force != null && force;
     }
@@ -203,11 +242,13 @@ public record KvorumOperationSpec(
       @JsonPropertyDescription(
               "Takes the keys and users of a source that cannot be proven to be the right one."
                   + " Default: the annotation kvorum.io/accept-source, or false.")
-          Boolean acceptSource) {}
+          Boolean acceptSource)
+      implements Request {}
 
   /** Restores a backup in a place of its own and compares. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record VerifyBackup(
       @JsonPropertyDescription("Name of the KvorumBackup.") @Required @Size(max = 253)
-          String backupRef) {}
+          String backupRef)
+      implements Request {}
 }

@@ -24,7 +24,6 @@ import io.kvorum.operator.observe.Observation.Certificates;
 import io.kvorum.operator.observe.Observation.Certificates.Phase;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.observe.TrustProgress;
-import io.kvorum.operator.plan.rung.CertificatePhases;
 import io.kvorum.operator.store.StoreAccess;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -189,7 +188,7 @@ public final class CertificateKeeper {
     authorities.stream()
         .map(ca -> ca.signer().notAfter())
         .min(Comparator.naturalOrder())
-        .ifPresent(end -> certificates.add(new Certificate(CertificatePhases.AUTHORITY, end)));
+        .ifPresent(end -> certificates.add(new Certificate(Certificates.AUTHORITY, end)));
     // The webhook learns from this entry that agents get client certificates.
     String clientCa = Names.authority(cluster.getMetadata().getName(), Plane.CLIENT);
     planes

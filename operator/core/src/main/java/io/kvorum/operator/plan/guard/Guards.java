@@ -53,6 +53,12 @@ public final class Guards {
     return first(List.of(LEASE, new LeaderAgreed(), new SameCluster()), situation, new Disruption(Kind.TRANSFER, situation.leading()));
   }
 
+  /** Returns why a restart with the new {@code clientAuth} would lock a client out, if it would. */
+  public static Optional<Blocked> lockout(Situation situation) {
+    String why = situation.facts().certificates().progress().restartHold();
+    return why.isEmpty() ? Optional.empty() : Optional.of(new Blocked(GuardId.CLIENTS, why));
+  }
+
   private static Optional<Blocked> first(List<Guard> guards, Situation situation, Disruption disruption) {
     return guards.stream().flatMap(guard -> guard.check(situation, disruption).stream()).findFirst();
   }

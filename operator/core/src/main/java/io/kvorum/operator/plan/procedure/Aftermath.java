@@ -34,8 +34,7 @@ public final class Aftermath {
 
   /** It waits for that; a crash may have kept that from being written into it, but not into the cluster's status. */
   public static boolean of(Situation situation, KvorumOperation operation) {
-    boolean recovery = operation.getSpec().recoverQuorum() != null || operation.getSpec().restoreInPlace() != null;
-    return recovery && operation.getStatus() != null && operation.getStatus().phase() == Phase.RUNNING
+    return operation.known().phase() == Phase.RUNNING
         && (operation.getStatus().step().equals(GROW) || situation.status().memory().recovered().equals(operation.getMetadata().getName()));
   }
 

@@ -4,6 +4,7 @@ import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.KvorumMemberStatus.Phase;
 import io.kvorum.operator.crd.KvorumOperation;
+import io.kvorum.operator.crd.KvorumOperationSpec;
 import io.kvorum.operator.crd.KvorumOperationStatus;
 import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.event.EventReason;
@@ -55,6 +56,16 @@ public final class RecoverQuorum implements Procedure {
   private static final String BLOCKED_ADVICE =
       "; correct the cause, delete a PVC whose data is lost, or delete this KvorumOperation and recover with --survivor and --min-revision";
 
+  /** Returns why a recovery would fail, as far as that is known before the members are stopped. */
+  public static Optional<String> refusal(Situation situation, KvorumOperationSpec.RecoverQuorum request) {
+    List<String> candidates = candidates(situation).stream().map(MemberView::name).toList();
+    if (candidates.isEmpty()) {
+      return Optional.of("no member has readable data; restore a backup instead");
+    }
+    return request.survivor().isEmpty() || candidates.contains(request.survivor()) ? Optional.empty()
+        : Optional.of(request.survivor() + " has no readable data; the members with a volume are " + String.join(", ", candidates));
+  }
+
   @Override
   public void advance(Situation situation, CurrentAction action, Draft draft) {
     draft.progress(Reason.RECOVERING_QUORUM, "quorum recovery: " + action.step() + (action.member().isEmpty() ? "" : " " + action.member()));
@@ -83,6 +94,8 @@ public final class RecoverQuorum implements Procedure {
       inspect(situation, Steps.to(action, INSPECT, situation.at()), draft);
       return;
     }
+    situation.members().stream().filter(MemberView::unreachable).findFirst().ifPresent(member -> draft.explain(
+        "waits for the pod of " + member.name() + " on an unreachable node; repair that node, or turn it off and delete its Node object"));
     situation.observation().pods().stream().filter(pod -> !pod.terminating()).findFirst().ifPresent(pod -> {
       draft.current(Steps.issue(action));
       draft.act(new Action.DeletePod(pod.member(), pod.uid(), "QuorumRecovery"));
@@ -113,10 +126,7 @@ public final class RecoverQuorum implements Procedure {
     PendingInspections pending = pending(situation, action);
     if (!pending.members().isEmpty()) {
       String message = pending.describe() + (pending.hasProblem() ? BLOCKED_ADVICE : "");
-      if (pending.hasProblem()) {
-        draft.progress(Reason.WAITING_FOR_USER, "quorum recovery: " + message);
-      }
-      show(situation, action, draft, INSPECT, message);
+      draft.progress(pending.hasProblem() ? Reason.WAITING_FOR_USER : Reason.RECOVERING_QUORUM, "quorum recovery: " + message);
       draft.current(Steps.issue(action));
       draft.act(pending.next());
       return;
@@ -143,16 +153,8 @@ public final class RecoverQuorum implements Procedure {
     } else {
       draft.event(EventReason.QUORUM_RECOVERY, chosen.member(),
           "recovering from " + chosen.member() + " at revision " + chosen.revision() + ", term " + chosen.lastTerm() + ", index " + chosen.lastIndex());
-      show(situation, action, draft, COPY, "");
       copy(situation, Steps.next(action, chosen.member(), List.of(), COPY, situation.at()), draft);
     }
-  }
-
-  /** Writes the operation only if its message changes, and not again in the reconcile that has started it. */
-  private static void show(Situation situation, CurrentAction action, Draft draft, String step, String message) {
-    operation(situation, action)
-        .filter(found -> situation.recovering() && (found.getStatus() == null || !found.getStatus().message().equals(message)))
-        .ifPresent(found -> draft.operation(found, KvorumOperationStatus.Phase.RUNNING, step, message));
   }
 
   private void copy(Situation situation, CurrentAction action, Draft draft) {
@@ -242,8 +244,7 @@ public final class RecoverQuorum implements Procedure {
   }
 
   private static Optional<KvorumOperation> operation(Situation situation, CurrentAction action) {
-    return situation.observation().operations().stream()
-        .filter(operation -> operation.getMetadata().getName().equals(action.operation()) && operation.getSpec().recoverQuorum() != null).findFirst();
+    return situation.operationOf(action).filter(operation -> operation.getSpec().recoverQuorum() != null);
   }
 
   private static void fail(Situation situation, CurrentAction action, Draft draft, String why) {

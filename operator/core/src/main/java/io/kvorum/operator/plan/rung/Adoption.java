@@ -88,7 +88,7 @@ final class Adoption implements Rung {
     Optional<SpecCheck.Refusal> refusal = SpecCheck.check(situation);
     if (refusal.isPresent()) {
       draft.progress(Reason.ADOPTING, refusal.get().message());
-    } else if (!QuorumLoss.recover(situation, draft)) {
+    } else if (!Operations.recover(situation, draft)) {
       start(situation, draft);
     }
   }

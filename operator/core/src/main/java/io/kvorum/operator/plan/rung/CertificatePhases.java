@@ -20,9 +20,6 @@ public final class CertificatePhases implements Rung {
   /** How long before it expires the CA is replaced. */
   public static final Duration EARLY = Duration.ofDays(30);
 
-  /** The name of the CA's certificate in the observation. */
-  public static final String AUTHORITY = "ca";
-
   /** The reason of the condition CertificatesValid during a rotation. */
   public static final String IN_PROGRESS = "RotationInProgress";
 
@@ -37,7 +34,8 @@ public final class CertificatePhases implements Rung {
     Instant soon = situation.at().plus(EARLY);
     boolean expires =
         certificates.certificates().stream()
-            .anyMatch(one -> one.name().equals(AUTHORITY) && one.notAfter().isBefore(soon));
+            .anyMatch(
+                one -> one.name().equals(Certificates.AUTHORITY) && one.notAfter().isBefore(soon));
     if (!expires || !situation.mayBegin() || certificates.phase() != Phase.STABLE) {
       return false;
     }

@@ -1,6 +1,7 @@
 package io.kvorum.operator.plan.rung;
 
 import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Plan.Reason;
@@ -15,6 +16,8 @@ import io.kvorum.operator.plan.procedure.RemoveMember;
 import io.kvorum.operator.plan.procedure.RestartMember;
 import io.kvorum.operator.plan.procedure.RestoreInPlace;
 import io.kvorum.operator.plan.procedure.TransferLeader;
+import io.kvorum.operator.plan.task.Tasks;
+import java.util.Optional;
 
 /** Rung 6: what has begun is finished before anything else begins, unless {@link Preemption} ends it. While it waits, work that disturbs nobody may use the pass. */
 public final class FinishCurrent implements Rung {
@@ -26,10 +29,14 @@ public final class FinishCurrent implements Rung {
       return false;
     }
     CurrentAction action = situation.currentAction().get();
+    Optional<KvorumOperation> requested = situation.operationOf(action);
+    if (requested.isEmpty() && !action.operation().isEmpty() && hasDoneNothing(action)) {
+      // The operation was withdrawn while it still showed as pending.
+      draft.ended();
+      return true;
+    }
     // A crash after the procedure was written and before its operation was.
-    situation.observation().operations().stream()
-        .filter(operation -> operation.getMetadata().getName().equals(action.operation()) && Operations.phase(operation) == Phase.PENDING)
-        .forEach(operation -> draft.operation(operation, Phase.RUNNING, Operations.BEGUN, ""));
+    requested.filter(operation -> operation.known().phase() == Phase.PENDING).ifPresent(operation -> draft.operation(operation, Phase.RUNNING, Tasks.BEGUN, ""));
     if (Preemption.decide(situation, action, draft)) {
       return true;
     }
@@ -45,6 +52,10 @@ public final class FinishCurrent implements Rung {
       upkeep.act(situation, draft, action.member());
     }
     return true;
+  }
+
+  private static boolean hasDoneNothing(CurrentAction action) {
+    return action.stepSince().equals(action.startedAt()) && action.attempt() <= 1 && action.outcome().isEmpty();
   }
 
   /** A quota can refuse a PVC or a pod for hours. The retries must not take every pass from the other members. */

@@ -13,6 +13,7 @@ import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.SpecCheck;
 import io.kvorum.operator.plan.StandbyFacts;
+import io.kvorum.operator.plan.task.Tasks;
 import io.kvorum.operator.users.InheritedUsers;
 import java.util.List;
 import java.util.Objects;
@@ -90,6 +91,9 @@ public final class Planner {
     CertificatePhases.report(situation, draft);
     QuorumLoss.report(situation, draft);
     DataComparison.found(situation, draft);
+    if (situation.facts().holdsLease()) {
+      Tasks.expire(situation, draft);
+    }
     return draft;
   }
 
@@ -100,11 +104,11 @@ public final class Planner {
     }
     for (Rung rung : LADDER) {
       if (rung.decide(situation, draft)) {
-        QuorumLoss.rejectNeedlessRecoveries(situation, draft);
+        Operations.rejectNeedlessRecoveries(situation, draft);
         return draft.finish(rung.name());
       }
     }
-    QuorumLoss.rejectNeedlessRecoveries(situation, draft);
+    Operations.rejectNeedlessRecoveries(situation, draft);
     return draft.finish("Nothing");
   }
 

@@ -84,13 +84,13 @@ public final class PodStopCheck {
         .currentAction()
         .filter(running -> running.type() == procedure.type())
         .ifPresent(_ -> draft.ended());
-    situation.observation().operations().stream()
-        .filter(operation -> operation.getMetadata().getName().equals(procedure.operation()))
-        .forEach(
+    situation
+        .operationOf(procedure)
+        .ifPresent(
             operation ->
                 draft.operation(
                     operation,
-                    Operations.phase(operation) == Phase.PENDING ? Phase.REJECTED : Phase.FAILED,
+                    operation.known().phase() == Phase.PENDING ? Phase.REJECTED : Phase.FAILED,
                     "",
                     why));
   }

@@ -137,9 +137,9 @@ final class Preemption {
   private static void interrupt(
       Situation situation, CurrentAction running, CurrentAction next, Draft draft) {
     String why = describe(running) + " was interrupted by the more urgent " + describe(next);
-    situation.observation().operations().stream()
-        .filter(operation -> operation.getMetadata().getName().equals(running.operation()))
-        .forEach(
+    situation
+        .operationOf(running)
+        .ifPresent(
             operation ->
                 draft.operation(
                     operation,

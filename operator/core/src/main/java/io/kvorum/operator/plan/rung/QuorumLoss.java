@@ -3,10 +3,7 @@ package io.kvorum.operator.plan.rung;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.CurrentAction;
-import io.kvorum.operator.crd.CurrentAction.Type;
 import io.kvorum.operator.crd.KvorumMemberStatus.Phase;
-import io.kvorum.operator.crd.KvorumOperation;
-import io.kvorum.operator.crd.KvorumOperationStatus;
 import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.desired.AdvisedCommand;
 import io.kvorum.operator.event.EventReason;
@@ -19,16 +16,11 @@ import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.RestartOrder;
 import io.kvorum.operator.plan.RevisionTrials;
 import io.kvorum.operator.plan.Situation;
-import io.kvorum.operator.plan.Steps;
 import io.kvorum.operator.plan.VolumeGrowth;
-import io.kvorum.operator.plan.procedure.Aftermath;
-import io.kvorum.operator.plan.procedure.RecoverQuorum;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * Rung 4: quorum is not available. Nothing but missing pods on their own claims; those are also what wakes a hibernated cluster. A pod that
@@ -38,9 +30,6 @@ import java.util.stream.Stream;
  */
 public final class QuorumLoss implements Rung {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
-  /** A person may request a recovery this long before the operator has seen the loss. */
-  private static final Duration DETECTION = Duration.ofSeconds(30);
-
   /** How lasting it is. */
   public enum Kind {
     /** Enough members are there and have no leader in common yet. */
@@ -76,8 +65,7 @@ public final class QuorumLoss implements Rung {
     if (draft.memory().quorumLostSince().isEmpty()) {
       draft.memory().quorumLostSince(Api.time(situation.at()));
     }
-    rejectEarlierRecoveries(situation, draft);
-    if (recover(situation, draft)) {
+    if (Operations.recover(situation, draft)) {
       return true;
     }
     Kind kind = kind(situation);
@@ -171,51 +159,6 @@ public final class QuorumLoss implements Rung {
         .filter(member -> member.id() != 0 && situation.updatedByRestart(member) && !RestartOrder.serves(situation, member) && !member.unreachable()
             && !member.volumeLost() && !member.podHoldsVolume() && !member.pod().orElseThrow().terminating())
         .findFirst();
-  }
-
-  /** A recovery that waited behind a pause or other work would otherwise run in the next outage, or when the members wake up. */
-  static void rejectNeedlessRecoveries(Situation situation, Draft draft) {
-    if (!situation.quorumAvailable() && !situation.hibernating()) {
-      return;
-    }
-    pendingRecoveries(situation, draft)
-        .forEach(operation -> draft.operation(
-            operation, KvorumOperationStatus.Phase.REJECTED, "", situation.hibernating() ? "the cluster is hibernated, so wake it first" : Operations.NOTHING_TO_RECOVER));
-  }
-
-  /** Nobody has rejected a needless recovery that was requested while no operator ran. */
-  private static void rejectEarlierRecoveries(Situation situation, Draft draft) {
-    Instant noted = Api.time(draft.memory().quorumLostSince()).orElseThrow();
-    // A paused cluster has only the condition.
-    Instant lost = situation.status().condition("QuorumAvailable").filter(quorum -> quorum.status() != Condition.Status.TRUE)
-        .flatMap(quorum -> Api.time(quorum.lastTransitionTime())).filter(noted::isAfter).orElse(noted);
-    pendingRecoveries(situation, draft)
-        .filter(operation -> Optional.ofNullable(operation.getMetadata().getCreationTimestamp()).flatMap(Api::time).filter(lost.minus(DETECTION)::isAfter).isPresent())
-        .forEach(operation -> draft.operation(operation, KvorumOperationStatus.Phase.REJECTED, "",
-            "it was requested before the operator saw this outage at " + Api.time(lost) + "; if the quorum is lost for good, request it again under a new name"));
-  }
-
-  private static Stream<KvorumOperation> pendingRecoveries(Situation situation, Draft draft) {
-    return situation.observation().operations().stream()
-        .filter(operation -> operation.getSpec().recoverQuorum() != null && Operations.phase(operation) == KvorumOperationStatus.Phase.PENDING && !draft.concerns(operation));
-  }
-
-  static boolean recover(Situation situation, Draft draft) {
-    Optional<KvorumOperation> wanted = situation.observation().operations().stream()
-        .filter(operation -> operation.getSpec().recoverQuorum() != null && !Operations.phase(operation).isFinal() && !Aftermath.of(situation, operation))
-        .filter(operation -> !draft.concerns(operation))
-        .findFirst();
-    if (wanted.isEmpty()) {
-      return Operations.restoreInPlace(situation, draft);
-    }
-    String name = wanted.get().getMetadata().getName();
-    CurrentAction action = Steps.begin(
-        Type.RECOVER_QUORUM, "", RecoverQuorum.STOP, situation.at(), Duration.ofSeconds(wanted.get().getSpec().deadlineSeconds()), name, "requested by " + name);
-    draft.operation(wanted.get(), KvorumOperationStatus.Phase.RUNNING, RecoverQuorum.STOP, "");
-    draft.event(EventReason.QUORUM_RECOVERY, "", "quorum recovery begins: all members are stopped");
-    draft.current(action);
-    new RecoverQuorum().advance(situation, action, draft);
-    return true;
   }
 
   /** How lasting the loss is. */

@@ -233,7 +233,7 @@ public final class Rebalancing implements Rung {
     if (SpecCheck.check(situation).isPresent()
         || !Rollout.left(situation).isEmpty()
         || StorageClassChange.describe(situation).isPresent()
-        || RollingUpdate.lockout(situation).isPresent()) {
+        || Guards.lockout(situation).isPresent()) {
       return Optional.of("the move waits until the spec is in force");
     }
     if (!VolumeHealth.deleting(situation).isEmpty()) {

@@ -38,12 +38,6 @@ import java.util.Optional;
  * </ol>
  */
 public final class RollingUpdate implements Rung {
-  /** Returns why a restart with the new {@code clientAuth} would lock a client out, if it would. */
-  static Optional<Blocked> lockout(Situation situation) {
-    String why = situation.facts().certificates().progress().restartHold();
-    return why.isEmpty() ? Optional.empty() : Optional.of(new Blocked(GuardId.CLIENTS, why));
-  }
-
   @Override
   public boolean decide(Situation situation, Draft draft) {
     String failure = situation.observation().trial().map(Trial::failure).orElse("");
@@ -66,7 +60,7 @@ public final class RollingUpdate implements Rung {
     Optional<MemberView> tried = triedMember(situation);
     MemberView next = tried.filter(left::contains).orElseGet(() -> RestartOrder.of(situation, left).getFirst());
     boolean serves = RestartOrder.serves(situation, next);
-    Optional<Blocked> lockout = lockout(situation);
+    Optional<Blocked> lockout = Guards.lockout(situation);
     if (lockout.isPresent()) {
       draft.waits(lockout.get(), "changing tls.client.clientAuth");
       return false;

@@ -209,7 +209,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     List<NodeState> nodes = Surroundings.nodes(all, podStates, cluster.getSpec().podTemplate().tolerations());
     lastRead = new Observation(
         installation.clock().instant(), cluster, members, podStates, reader.claimStates(cluster, members, seenClaims, podStates, nodes), nodes,
-        reader.operations().stream().filter(operation -> operations.admits(cluster, operation)).toList(),
+        reader.operations().stream().flatMap(operation -> operations.admitted(cluster, operation).stream()).toList(),
         reports(), reader.backups(cluster, installation.restoreSources()), StoreState.UNKNOWN, facts(pods, seenClaims), AdoptionAnnotations.inventory(cluster, members, seenClaims, adopter.isOrphaned(cluster, members)))
         .withPlacement(placement(pods));
     return lastRead;

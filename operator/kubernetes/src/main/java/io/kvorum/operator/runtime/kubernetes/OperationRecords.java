@@ -12,7 +12,7 @@ import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.crd.KvorumOperationStatusBuilder;
 import io.kvorum.operator.crd.KvorumResource;
 import io.kvorum.operator.desired.Names;
-import io.kvorum.operator.plan.OperationHistory;
+import io.kvorum.operator.plan.task.OperationHistory;
 import io.kvorum.operator.runtime.Owners;
 import io.kvorum.operator.runtime.RefusedException;
 import io.kvorum.operator.status.OperationStatuses;
@@ -69,13 +69,15 @@ public final class OperationRecords {
                     .or(() -> BackupObjects.recorded(client, namespace, name)));
   }
 
-  /** Whether the cluster's reconcile may see the operation. OperationAdmission ends the others. */
-  boolean admits(KvorumCluster cluster, KvorumOperation cached) {
-    return cached.known().phase() != Phase.PENDING
-        || read(cached)
-            .filter(found -> !found.known().phase().isFinal())
-            .filter(found -> verdict(cluster, found).isEmpty())
-            .isPresent();
+  /**
+   * Returns the operation as it is now, if the cluster's reconcile may see it. OperationAdmission
+   * ends the others. With a cached one, the write of its next step could conflict.
+   */
+  Optional<KvorumOperation> admitted(KvorumCluster cluster, KvorumOperation cached) {
+    return read(cached)
+        .filter(found -> !found.known().phase().isFinal())
+        .filter(
+            found -> found.known().phase() != Phase.PENDING || verdict(cluster, found).isEmpty());
   }
 
   /** Records the status in the history, and then writes it unless the operation has changed. */

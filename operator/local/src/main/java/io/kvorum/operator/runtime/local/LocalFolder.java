@@ -1,5 +1,6 @@
 package io.kvorum.operator.runtime.local;
 
+import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
 import java.io.IOException;
@@ -8,6 +9,7 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
@@ -56,6 +58,10 @@ public final class LocalFolder {
 
   /** Asks for an operation; the next pass finds it. */
   public void ask(KvorumOperation operation) throws IOException {
+    // Its deadline begins now.
+    if (operation.getMetadata().getCreationTimestamp() == null) {
+      operation.getMetadata().setCreationTimestamp(Api.time(Instant.now()));
+    }
     operations.put(operation);
   }
 }

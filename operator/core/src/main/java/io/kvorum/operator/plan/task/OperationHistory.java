@@ -1,4 +1,4 @@
-package io.kvorum.operator.plan;
+package io.kvorum.operator.plan.task;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.HasMetadata;
@@ -94,10 +94,7 @@ public final class OperationHistory {
 
   /** Whether the task is harmless and a person or script requests it, who may reuse its name. */
   public static boolean isRepeatable(KvorumOperation operation) {
-    KvorumOperationSpec spec = operation.getSpec();
-    return (spec.transferLeader() != null
-            || spec.defragment() != null
-            || spec.verifyBackup() != null)
+    return Task.of(operation).traits().repetition() == Task.Repetition.ALWAYS
         && !Authorship.isDeployed(operation);
   }
 
@@ -243,8 +240,7 @@ public final class OperationHistory {
 
   /** Whether the operation can discard writes. */
   private static boolean replacesData(KvorumOperation operation) {
-    return operation.getSpec().restoreInPlace() != null
-        || operation.getSpec().recoverQuorum() != null;
+    return Task.of(operation).replacesData();
   }
 
   /** Later releases must compute the same hash, so a new field of a task may have no default. */

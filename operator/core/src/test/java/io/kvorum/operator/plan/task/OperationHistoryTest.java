@@ -1,4 +1,4 @@
-package io.kvorum.operator.plan;
+package io.kvorum.operator.plan.task;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,7 +8,7 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.crd.KvorumOperationStatusBuilder;
-import io.kvorum.operator.plan.OperationHistory.Verdict;
+import io.kvorum.operator.plan.task.OperationHistory.Verdict;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
