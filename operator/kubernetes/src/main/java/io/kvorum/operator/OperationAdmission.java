@@ -16,9 +16,12 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.crd.KvorumOperationStatusBuilder;
+import io.kvorum.operator.event.EventReason;
+import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.observe.Unsupported;
 import io.kvorum.operator.plan.task.OperationHistory;
 import io.kvorum.operator.plan.task.OperationHistory.Verdict;
+import io.kvorum.operator.runtime.kubernetes.EventPublisher;
 import io.kvorum.operator.runtime.kubernetes.OperationRecords;
 import io.kvorum.operator.runtime.kubernetes.RestoredOperations;
 import java.time.Clock;
@@ -40,16 +43,22 @@ public final class OperationAdmission implements Reconciler<KvorumOperation> {
   private static final Duration WATCHING = Duration.ofMinutes(1);
   private static final Duration KEPT = Duration.ofHours(1);
 
+  /** The step of a repetition that has not run. */
+  private static final String SKIPPED = "Skipped";
+
   private final KubernetesClient client;
   private final Clock clock;
   private final OperationRecords records;
   private final Dependents dependents;
+  private final EventPublisher events;
 
-  public OperationAdmission(KubernetesClient client, Clock clock, Dependents dependents) {
+  public OperationAdmission(
+      KubernetesClient client, Clock clock, Dependents dependents, String instance) {
     this.client = client;
     this.clock = clock;
     this.records = new OperationRecords(client, clock);
     this.dependents = dependents;
+    this.events = new EventPublisher(client, clock, instance);
   }
 
   @Override
@@ -125,10 +134,14 @@ public final class OperationAdmission implements Reconciler<KvorumOperation> {
         KvorumOperationStatusBuilder.builder(operation.known())
             .observedGeneration(operation.getMetadata().getGeneration())
             .phase(verdict.phase())
+            .step(verdict.skipped() ? SKIPPED : "")
             .type(Unsupported.in(operation).isEmpty() ? operation.getSpec().type() : "")
             .finishedAt(Api.time(clock.instant()))
             .message(verdict.message())
             .build());
+    EventReason reason =
+        verdict.skipped() ? EventReason.OPERATION_SKIPPED : EventReason.OPERATION_REJECTED;
+    events.publishOnce(new PlannedEvent(reason, "", verdict.message()), operation);
     return Duration.ofSeconds(1);
   }
 
@@ -156,6 +169,9 @@ public final class OperationAdmission implements Reconciler<KvorumOperation> {
             clock.instant(), finished.plusSeconds(operation.getSpec().ttlSecondsAfterFinished()));
     if (left.isPositive()) {
       return left;
+    }
+    if (cluster.isPresent() && !records.recordExpiry(cluster.get(), operation)) {
+      return KEPT;
     }
     client
         .resource(operation)

@@ -122,7 +122,7 @@ public final class OperatorProcess {
     StatusAuthor author = new StatusAuthor(identity, settings.leaseNamespace(), settings.publicLease());
     Dependents dependents = new Dependents();
     made.register(new ClusterReconciler(informers, id -> unit(installation, author, id), new ClusterMetrics(metrics), dependents), override -> watch(override, settings));
-    made.register(new OperationAdmission(working, clock, dependents), override -> watch(override, settings));
+    made.register(new OperationAdmission(working, clock, dependents, settings.instance()), override -> watch(override, settings));
     BackupInformers backups = informers.backupInformers();
     BackupRuntime runtime = new BackupRuntime(installation, backups);
     made.register(new BackupReconciler(backups, runtime), override -> backups.configure(watch(override, settings), runtime::isSettled));

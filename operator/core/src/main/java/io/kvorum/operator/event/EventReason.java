@@ -118,6 +118,7 @@ public enum EventReason {
   OPERATION_STARTED(false),
   OPERATION_FINISHED(false),
   OPERATION_FAILED(true),
+  OPERATION_SKIPPED(true),
   OPERATION_REJECTED(true);
 
   private final boolean warning;

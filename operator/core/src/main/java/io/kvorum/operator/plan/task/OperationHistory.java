@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 
 /**
  * The operations that a cluster has begun or rejected. One that is created again with the same name
- * and task is a repetition, and does not run. Pure.
+ * and task is a repetition, which runs only if its {@link Task.Repetition} allows that. Pure.
  */
 public final class OperationHistory {
   /**
@@ -47,14 +47,34 @@ public final class OperationHistory {
   private final Map<String, String> stored;
   private final Map<String, Entry> entries = new HashMap<>();
 
-  /** The final status of an operation that must not run. */
-  public record Verdict(Phase phase, String message) {}
+  /**
+   * The final status of an operation that must not run.
+   *
+   * @param skipped whether it repeats an earlier operation
+   */
+  public record Verdict(Phase phase, String message, boolean skipped) {
+    public Verdict(Phase phase, String message) {
+      this(phase, message, false);
+    }
+  }
 
+  /**
+   * @param holder the UID of the last object with this name and task, or empty if the operator has
+   *     deleted it. It is stored as a part of the UID, because release 0.7.0 would drop an entry
+   *     with another word.
+   */
   private record Entry(
-      String created, Phase phase, boolean applied, String task, String uid, boolean replacesData) {
+      String created,
+      Phase phase,
+      boolean applied,
+      String task,
+      String uid,
+      String holder,
+      boolean replacesData) {
     private static final Pattern TEXT =
         Pattern.compile(
-            "(\\S+) (RUNNING|SUCCEEDED|FAILED|REJECTED) (applied|created) (\\S+) (\\S+)( data)?");
+            "(\\S+) (RUNNING|SUCCEEDED|FAILED|REJECTED) (applied|created) (\\S+) ([^ /]+)/?(\\S*)("
+                + " data)?");
 
     static Optional<Entry> parse(String text) {
       return Optional.of(TEXT.matcher(text))
@@ -67,12 +87,25 @@ public final class OperationHistory {
                       parts.group(3).equals("applied"),
                       parts.group(4),
                       parts.group(5),
-                      parts.group(6) != null));
+                      parts.group(6),
+                      parts.group(7) != null));
     }
 
     String text() {
       return String.join(" ", created, phase.name(), applied ? "applied" : "created", task, uid)
+          + (holder.isEmpty() ? "" : "/" + holder)
           + (replacesData ? " data" : "");
+    }
+
+    Entry heldBy(String object) {
+      return new Entry(created, phase, applied, task, uid, object, replacesData);
+    }
+
+    /** Whether a person or script asks for it again, and not just a sync that finds it missing. */
+    boolean isRequestedAgainBy(KvorumOperation operation) {
+      boolean deletedByUser = !holder.isEmpty() && !holder.equals(operation.getMetadata().getUid());
+      return !Authorship.isDeployed(operation)
+          && (deletedByUser || !Authorship.isApplied(operation));
     }
   }
 
@@ -88,7 +121,7 @@ public final class OperationHistory {
     if (!recovered.isEmpty()) {
       String created = cluster.getMetadata().getCreationTimestamp();
       entries.putIfAbsent(
-          recovered, new Entry(created, Phase.SUCCEEDED, true, ANY_TASK, "-", true));
+          recovered, new Entry(created, Phase.SUCCEEDED, true, ANY_TASK, "-", "", true));
     }
   }
 
@@ -115,7 +148,7 @@ public final class OperationHistory {
                   + " backup, set bootstrap.recovery"));
     }
     return earlier(operation)
-        .map(entry -> repetition(entry, Authorship.isApplied(operation)))
+        .map(entry -> repetition(entry, operation))
         .or(() -> restoreForAnEarlierCluster(operation, backups));
   }
 
@@ -139,23 +172,24 @@ public final class OperationHistory {
                             operation.getSpec().restoreInPlace().backupRef())));
   }
 
-  /**
-   * A manifest gets its first result. Whoever creates it directly expects a run, and is refused.
-   */
-  private static Verdict repetition(Entry entry, boolean applied) {
+  /** A sync gets the first result. Whoever requests it again expects a run, and is refused. */
+  private static Verdict repetition(Entry entry, KvorumOperation operation) {
     String advice = "; it is not repeated, so to run it again, give it a new name";
     if (entry.task().equals(ANY_TASK)) {
       return new Verdict(
-          Phase.REJECTED, "an operation of this name has already recovered the cluster" + advice);
+          Phase.REJECTED,
+          "an operation of this name has already recovered the cluster" + advice,
+          true);
     }
     boolean ended = entry.phase().isFinal();
     return new Verdict(
-        !applied ? Phase.REJECTED : ended ? entry.phase() : Phase.FAILED,
+        entry.isRequestedAgainBy(operation) ? Phase.REJECTED : ended ? entry.phase() : Phase.FAILED,
         "this operation was already requested at %s, and %s%s"
             .formatted(
                 entry.created(),
                 ended ? "ended as " + Api.word(entry.phase()) : "was deleted while it ran",
-                advice));
+                advice),
+        true);
   }
 
   /** Whether a finished operation stays, because its manifest would only create it again. */
@@ -171,8 +205,13 @@ public final class OperationHistory {
         && operation.getSpec().ttlSecondsAfterFinished() == KvorumOperationSpec.DEFAULT_TTL_SECONDS;
   }
 
-  /** Returns the merge patch that records an operation which is no longer pending. */
-  public Map<String, String> patch(KvorumOperation operation) {
+  /**
+   * Returns the merge patch that records an operation which is no longer pending.
+   *
+   * @param expires whether the operator is about to delete it
+   */
+  public Map<String, String> patch(KvorumOperation operation, boolean expires) {
+    String holder = expires ? "" : operation.getMetadata().getUid();
     Map<String, Entry> next = new HashMap<>(entries);
     Phase phase = operation.getStatus().phase();
     String name = operation.getMetadata().getName();
@@ -180,7 +219,13 @@ public final class OperationHistory {
         earlier(operation)
             .filter(entry -> !entry.task().equals(ANY_TASK) || phase == Phase.REJECTED)
             .isPresent();
-    if (!repeated && !isRepeatable(operation)) {
+    if (repeated) {
+      // A skipped repetition is kept, so a later one shows that somebody has deleted it.
+      earlier(operation)
+          .filter(old -> old.holder().isEmpty() && Authorship.isApplied(operation))
+          .ifPresent(
+              old -> next.replaceAll((_, entry) -> entry.equals(old) ? old.heldBy(holder) : entry));
+    } else if (!isRepeatable(operation)) {
       Optional.ofNullable(entries.get(name))
           .filter(old -> !isSameTask(old, operation))
           .ifPresent(old -> next.put(formerKey(name, old.task()), old));
@@ -192,6 +237,7 @@ public final class OperationHistory {
               Authorship.isApplied(operation),
               task(operation),
               operation.getMetadata().getUid(),
+              holder,
               replacesData(operation)));
     }
     Map<String, String> patch = new HashMap<>();
@@ -209,13 +255,16 @@ public final class OperationHistory {
     return patch;
   }
 
+  /** Returns the entry of another operation that keeps this one from running. */
   private Optional<Entry> earlier(KvorumOperation operation) {
+    boolean harmless = Task.of(operation).traits().repetition() == Task.Repetition.ON_REQUEST;
     String name = operation.getMetadata().getName();
     return Stream.of(name, formerKey(name, task(operation)), formerKey(name, ANY_TASK))
         .map(entries::get)
         .filter(entry -> entry != null && !isRepeatable(operation) && isSameTask(entry, operation))
         .findFirst()
-        .filter(entry -> !entry.uid().equals(operation.getMetadata().getUid()));
+        .filter(entry -> !entry.uid().equals(operation.getMetadata().getUid()))
+        .filter(entry -> !harmless || !entry.isRequestedAgainBy(operation));
   }
 
   private static boolean isSameTask(Entry entry, KvorumOperation operation) {

@@ -55,7 +55,7 @@ public record PromoteTask(KvorumOperation operation, KvorumOperationSpec.Promote
         request.force()
             ? "promoting without asking the source"
             : "waiting for the source's last revision, comparing the data, and checking for up to"
-                  + " two minutes that no client renews a lease at the source";
+                + " two minutes that no client renews a lease at the source";
     return call.make(
         new Action.PromoteStandby(id(), request.force(), skipLeaseCheck), doing, draft);
   }

@@ -50,9 +50,13 @@ class OperationHistoryTest {
 
   private KvorumOperation record(KvorumOperation operation, Phase phase) {
     operation.setStatus(KvorumOperationStatusBuilder.builder().phase(phase).build());
-    history().patch(operation).forEach((key, value) -> stored.compute(key, (_, _) -> value));
-    assertThat(history().patch(operation)).isEmpty();
+    history().patch(operation, false).forEach((key, value) -> stored.compute(key, (_, _) -> value));
+    assertThat(history().patch(operation, false)).isEmpty();
     return operation;
+  }
+
+  private void expire(KvorumOperation operation) {
+    history().patch(operation, true).forEach((key, value) -> stored.compute(key, (_, _) -> value));
   }
 
   private Optional<Verdict> verdict(KvorumOperation operation) {
@@ -73,24 +77,54 @@ class OperationHistoryTest {
       strings = {
         RESTORE,
         "recoverQuorum: {acknowledgeDataLoss: true}",
-        "restart: {}",
-        "compact: {}",
-        "replaceMember: {member: c-0}",
-        "rotateCertificates: {kind: Leaf}",
         "promote: {force: true}",
         "follow: {}"
       })
-  void aRepetitionGetsTheFirstResult(String task) {
+  void aDangerousTaskRunsOnceAndOnlyASyncGetsItsFirstResult(String task) {
     for (Phase phase : new Phase[] {Phase.SUCCEEDED, Phase.FAILED, Phase.REJECTED}) {
       stored.clear();
       KvorumOperation first = record(operation("o", task, APPLY), phase);
       assertThat(verdict(first)).isEmpty();
       assertThat(verdict("o", task + ", deadlineSeconds: 5", FLUX)).contains(phase);
+      assertThat(verdict("o", task, APPLY)).as("deleted by a person").contains(Phase.REJECTED);
+      expire(first);
       record(operation("o", task, CREATE), Phase.REJECTED);
       assertThat(verdict("o", task, APPLY)).contains(phase);
       assertThat(verdict("o", task, CREATE)).contains(Phase.REJECTED);
+      assertThat(verdict(operation("o", task, CREATE)).orElseThrow().skipped()).isTrue();
       assertThat(verdict("another-name", task, APPLY)).isEmpty();
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "restart: {}",
+        "compact: {}",
+        "replaceMember: {member: c-0}",
+        "rotateCertificates: {kind: Leaf}"
+      })
+  void aHarmlessTaskRunsAgainAfterItsDeletionButNotAfterItsExpiry(String task) {
+    record(operation("o", task, APPLY), Phase.FAILED);
+    assertThat(verdict("o", task, FLUX)).contains(Phase.FAILED);
+    assertThat(verdict("o", task, APPLY)).isEmpty();
+
+    expire(record(operation("o", task, APPLY), Phase.SUCCEEDED));
+    assertThat(verdict("o", task, APPLY)).contains(Phase.SUCCEEDED);
+    assertThat(verdict("o", task, CREATE)).isEmpty();
+
+    KvorumOperation skipped = record(operation("o", task, APPLY), Phase.SUCCEEDED);
+    assertThat(verdict(skipped)).as("after a crash before its status was written").isPresent();
+    assertThat(history().keeps(skipped)).isTrue();
+    assertThat(verdict("o", task, APPLY)).as("the skipped one was deleted").isEmpty();
+  }
+
+  @Test
+  void anEntryOfAnEarlierReleaseCountsAsExpiredAndANewOneKeepsItsWords() {
+    record(operation("o", "restart: {}", APPLY), Phase.SUCCEEDED);
+    assertThat(stored.get("o")).matches("\\S+ SUCCEEDED applied \\S+ \\S+");
+    stored.put("o", stored.get("o").replaceAll("/.*", ""));
+    assertThat(verdict("o", "restart: {}", APPLY)).contains(Phase.SUCCEEDED);
   }
 
   @Test

@@ -107,10 +107,19 @@ public final class OperationRecords {
 
   /** Returns whether the history has the operation now. A refusal must not hold up a recovery. */
   public boolean record(KvorumCluster cluster, KvorumOperation operation) {
+    return record(cluster, operation, false);
+  }
+
+  /** Records that the operator deletes the operation, and returns whether it may do so. */
+  public boolean recordExpiry(KvorumCluster cluster, KvorumOperation operation) {
+    return record(cluster, operation, true);
+  }
+
+  private boolean record(KvorumCluster cluster, KvorumOperation operation, boolean expires) {
     ConfigMap wanted = configMap(cluster);
     ConfigMap found = client.resource(wanted).get();
     OperationHistory history = history(cluster, found);
-    Map<String, String> patch = history.patch(operation);
+    Map<String, String> patch = history.patch(operation, expires);
     if (patch.isEmpty()) {
       return true;
     }

@@ -164,7 +164,8 @@ class LaterReleaseIT extends ApiServerFixture {
     assertThat(new BackupReconciler(null, backups).cleanup(backup, null).isRemoveFinalizer())
         .isFalse();
     new ScheduleReconciler(null, backups, new Dependents()).reconcile(schedule, null);
-    new OperationAdmission(client, Clock.systemUTC(), new Dependents()).reconcile(operation, null);
+    new OperationAdmission(client, Clock.systemUTC(), new Dependents(), "test")
+        .reconcile(operation, null);
 
     assertThat(client.resource(backup).get().known().observedGeneration()).isEqualTo(-1);
     assertThat(client.resource(schedule).get().known().message()).contains("spec.retention.later");

@@ -39,7 +39,7 @@ class RepeatedOperationsIT extends ApiServerFixture {
   /** Returns the operation after OperationAdmission has come to rest, or null if it is deleted. */
   private KvorumOperation admit(KvorumOperation operation) {
     for (int pass = 0; pass < 4; pass++) {
-      new OperationAdmission(client, Clock.systemUTC(), new Dependents())
+      new OperationAdmission(client, Clock.systemUTC(), new Dependents(), "test")
           .reconcile(operation, null);
     }
     return client.resource(operation).get();
@@ -51,16 +51,31 @@ class RepeatedOperationsIT extends ApiServerFixture {
   }
 
   @Test
-  void anAppliedOperationIsKeptAndDoesNotRunAgainAfterItsDeletion() {
+  void anAppliedOperationIsKeptAndRunsAgainAfterItsDeletion() {
     KvorumOperation first = sync("kubectl", "restart: {}");
     run();
     assertThat(admit(first)).isNotNull();
     client.resource(first).delete();
+    assertThat(admit(sync("kubectl", "restart: {}")).known().phase()).isEqualTo(Phase.PENDING);
+    assertThat(runtime().surroundings().operations()).hasSize(1);
+  }
 
-    KvorumOperation second = sync("kubectl", "restart: {}");
+  @Test
+  void aSyncThatFindsAnOperationExpiredRunsNothingAndSaysSo() {
+    String task = "restart: {}, ttlSecondsAfterFinished: 60";
+    KvorumOperation first = sync("kubectl", task);
+    run();
+    assertThat(admit(first)).isNull();
+    KvorumOperation second = sync("kubectl", task);
     assertThat(runtime().surroundings().operations()).isEmpty();
-    assertThat(admit(second).known().phase()).isEqualTo(Phase.SUCCEEDED);
-    assertThat(admit(second).known().message()).contains("give it a new name");
+    KvorumOperationStatus status = admit(second).known();
+    assertThat(status.phase()).isEqualTo(Phase.SUCCEEDED);
+    assertThat(status.step()).isEqualTo("Skipped");
+    assertThat(status.message()).contains("give it a new name");
+    assertThat(client.events().v1().events().inNamespace(namespace).list().getItems())
+        .filteredOn(event -> event.getReason().equals("OperationSkipped"))
+        .map(event -> event.getRegarding().getUid())
+        .containsExactly(second.getMetadata().getUid());
   }
 
   @Test
@@ -119,7 +134,7 @@ class RepeatedOperationsIT extends ApiServerFixture {
             .resource(Serialization.unmarshal(yaml.formatted(namespace), KvorumOperation.class))
             .create();
     Clock later = Clock.offset(Clock.systemUTC(), Duration.ofMinutes(1));
-    new OperationAdmission(client, later, new Dependents()).reconcile(operation, null);
+    new OperationAdmission(client, later, new Dependents(), "test").reconcile(operation, null);
 
     assertThat(client.resource(operation).get().known().conditions())
         .map(one -> one.type() + "=" + one.status())
