@@ -3,12 +3,14 @@ package io.kvorum.operator.plugin;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.client.LimitedInput;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
 import java.io.IOException;
 import java.io.StringReader;
+import java.net.HttpURLConnection;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Base64;
@@ -96,6 +98,30 @@ final class KubernetesObjects implements Objects {
   @Override
   public Optional<KvorumOperation> operation(String name) {
     return Optional.ofNullable(client.resources(KvorumOperation.class).inNamespace(namespace).withName(name).get());
+  }
+
+  @Override
+  public List<KvorumOperation> operations() {
+    try {
+      return client.resources(KvorumOperation.class).inNamespace(namespace).list().getItems();
+    } catch (KubernetesClientException e) {
+      if (e.getCode() != HttpURLConnection.HTTP_FORBIDDEN) {
+        throw e;
+      }
+      return List.of();
+    }
+  }
+
+  @Override
+  public boolean deleteUnchanged(KvorumOperation operation) {
+    try {
+      return !client.resource(operation).lockResourceVersion(operation.getMetadata().getResourceVersion()).delete().isEmpty();
+    } catch (KubernetesClientException e) {
+      if (e.getCode() != HttpURLConnection.HTTP_CONFLICT) {
+        throw e;
+      }
+      return false;
+    }
   }
 
   @Override

@@ -46,6 +46,16 @@ final class LocalObjects implements Objects {
   }
 
   @Override
+  public List<KvorumOperation> operations() {
+    return read(folder::operations);
+  }
+
+  @Override
+  public boolean deleteUnchanged(KvorumOperation operation) {
+    return read(() -> folder.withdraw(operation.getMetadata().getName()));
+  }
+
+  @Override
   public void create(KvorumOperation operation) {
     read(
         () -> {

@@ -21,6 +21,12 @@ interface Objects extends AutoCloseable {
 
   Optional<KvorumOperation> operation(String name);
 
+  /** The operations of all clusters; none if the user may not list them. */
+  List<KvorumOperation> operations();
+
+  /** Deletes the operation, and returns false instead if it has changed since it was read. */
+  boolean deleteUnchanged(KvorumOperation operation);
+
   /** Asks for an operation; its name was made unique by the caller. */
   void create(KvorumOperation operation);
 

@@ -9,7 +9,6 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationSpec;
 import io.kvorum.operator.crd.KvorumOperationSpecBuilder;
-import io.kvorum.operator.crd.KvorumOperationStatus;
 import io.kvorum.operator.crd.StandbyStatus;
 import io.kvorum.operator.crd.TlsSpec;
 import io.kvorum.operator.desired.AdvisedCommand;
@@ -122,6 +121,8 @@ public final class Plugin {
           String backups = BackupCommands.table(objects.backups(found.getMetadata().getName()));
           text.append(text.isEmpty() ? "" : "\n").append(objects.doubt(found).map(line -> line + "\n").orElse(""));
           text.append(StatusText.render(found)).append(backups.isEmpty() ? "" : "\n" + backups);
+          objects.operations().stream().filter(one -> one.getSpec().clusterRef().equals(found.getMetadata().getName()) && !one.known().phase().isFinal())
+              .forEach(one -> text.append("\nOperation " + one.getMetadata().getName() + ": " + OperationFollower.line(one) + "\n"));
         }
         if (!text.toString().equals(shown)) {
           shown = text.toString();
@@ -274,7 +275,14 @@ public final class Plugin {
       BackupCommands backups = new BackupCommands(objects, out());
       warn(objects, cluster(objects, cluster));
       String name = backups.ask(cluster(objects, cluster), type, verify, delete ? KvorumBackupSpec.DeletionPolicy.DELETE : KvorumBackupSpec.DeletionPolicy.RETAIN);
-      return noWait && !wait ? 0 : backups.follow(name, verify);
+      if (noWait && !wait) {
+        return 0;
+      }
+      try (EarlyExit exit = new EarlyExit(() -> spec.commandLine().getErr().println("backup " + name + " continues without this command, unless you delete it"))) {
+        int code = backups.follow(name, verify);
+        exit.cancel();
+        return code;
+      }
     }
   }
 
@@ -358,38 +366,10 @@ public final class Plugin {
       objects.create(operation);
       out().println("operation " + name + " requested");
       out().flush();
-      return noWait ? 0 : follow(objects, name, operation.getSpec().deadlineSeconds());
+      // The operator itself gives up at the operation's deadline.
+      Duration patience = Duration.ofSeconds(operation.getSpec().deadlineSeconds()).plusMinutes(1);
+      return noWait ? 0 : new OperationFollower(objects, name, out(), spec.commandLine().getErr()).follow(patience);
     }
-  }
-
-  /** Shows each step until the operation has come to its end; the operator itself gives up at the operation's deadline. */
-  private int follow(Objects objects, String name, int deadlineSeconds) throws InterruptedException {
-    String shown = "";
-    List<String> shownProgress = List.of();
-    long patience = Duration.ofSeconds(deadlineSeconds).plusMinutes(1).toNanos();
-    long limit = System.nanoTime() + patience;
-    while (System.nanoTime() < limit) {
-      Optional<KvorumOperation> operation = objects.operation(name);
-      KvorumOperationStatus status = operation.map(KvorumOperation::getStatus).orElse(KvorumOperationStatus.EMPTY);
-      String line = (StatusText.word(status.phase()) + "  " + status.step() + "  " + status.message()).stripTrailing();
-      if (!line.equals(shown)) {
-        out().println(line);
-        out().flush();
-        shown = line;
-      }
-      if (status.phase().isFinal()) {
-        return status.phase() == KvorumOperationStatus.Phase.SUCCEEDED ? 0 : 1;
-      }
-      List<String> progress = operation.flatMap(found -> objects.cluster(found.getSpec().clusterRef())).map(StatusText::progress).orElse(List.of());
-      if (!progress.equals(shownProgress)) {
-        progress.forEach(member -> out().println("  " + member));
-        out().flush();
-        shownProgress = progress;
-        limit = System.nanoTime() + patience;
-      }
-      TimeUnit.NANOSECONDS.sleep(LOOK.toNanos());
-    }
-    throw new PluginException("operation " + name + " did not finish in time; is the operator running?");
   }
 
   private void warn(Objects objects, KvorumCluster cluster) {

@@ -1,6 +1,7 @@
 package io.kvorum.operator.plugin;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.client.utils.Serialization;
@@ -22,6 +23,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -64,6 +66,35 @@ class PluginTest {
     assertThat(asked.getFirst().getSpec().transferLeader().to()).isEqualTo("main-2");
     assertThat(asked.getFirst().getSpec().restart()).isNull();
     assertThat(out.toString()).contains("Running  Transfer  to main-2").contains("main-2 leads");
+  }
+
+  private void giveUp(KvorumOperationStatus... statuses) {
+    assertThat(run("compact", "main", "--no-wait")).isZero();
+    answers.addAll(List.of(statuses));
+    var follower = new OperationFollower(new FakeObjects(), asked.getFirst().getMetadata().getName(), new PrintWriter(out), new PrintWriter(err));
+    assertThatThrownBy(() -> follower.follow(Duration.ZERO)).hasMessageContaining("did not finish in time");
+  }
+
+  @Test
+  void giving_up_withdraws_an_operation_that_has_not_started() {
+    giveUp(answer(Phase.PENDING, "", "waits"));
+    assertThat(asked).isEmpty();
+    assertThat(err.toString()).contains("had not started, and was withdrawn");
+  }
+
+  @Test
+  void an_operation_that_starts_during_its_withdrawal_is_reported_as_running() {
+    giveUp(answer(Phase.PENDING, "", "waits"), answer(Phase.RUNNING, "Do", "compaction"));
+    assertThat(asked).hasSize(1);
+    assertThat(err.toString()).contains("is still running").contains("Running  Do  compaction").doesNotContain("withdrawn");
+  }
+
+  @Test
+  void the_status_lists_unfinished_operations() {
+    assertThat(run("compact", "main", "--no-wait")).isZero();
+    asked.getFirst().setStatus(answer(Phase.PENDING, "", "waits for a pause"));
+    assertThat(run("status", "main")).isZero();
+    assertThat(out.toString()).containsPattern("Operation main-compact-\\w+: Pending +waits for a pause");
   }
 
   @Test
@@ -311,6 +342,16 @@ class PluginTest {
       assertThat(operation.getMetadata().getName()).isEqualTo(name);
       operation.setStatus(answers.size() > 1 ? answers.poll() : answers.peek());
       return Optional.of(operation);
+    }
+
+    @Override
+    public List<KvorumOperation> operations() {
+      return List.copyOf(asked);
+    }
+
+    @Override
+    public boolean deleteUnchanged(KvorumOperation operation) {
+      return answers.size() == 1 && answers.peek().equals(operation.getStatus()) && asked.remove(operation);
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.kvorum.operator.runtime.local;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
+import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
@@ -13,7 +14,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/** The objects of a cluster on this machine as another process sees them: it reads all and adds operations. */
+/** The objects of a cluster on this machine as another process sees them: it reads all, and adds and withdraws operations. */
 public final class LocalFolder {
   private final ObjectFiles<KvorumCluster> clusters;
   private final ObjectFiles<KvorumOperation> operations;
@@ -54,6 +55,19 @@ public final class LocalFolder {
 
   public Optional<KvorumOperation> operation(String name) throws IOException {
     return operations.get(name);
+  }
+
+  public List<KvorumOperation> operations() throws IOException {
+    return operations.all();
+  }
+
+  /** Deletes the operation if it has not started, and returns whether it did. */
+  public boolean withdraw(String name) throws IOException {
+    boolean pending = operations.get(name).filter(found -> found.known().phase() == Phase.PENDING).isPresent();
+    if (pending) {
+      operations.delete(name);
+    }
+    return pending;
   }
 
   /** Asks for an operation; the next pass finds it. */

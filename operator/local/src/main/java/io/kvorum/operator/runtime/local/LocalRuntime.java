@@ -269,7 +269,13 @@ public final class LocalRuntime implements ClusterRuntime {
 
   @Override
   public void writeOperation(KvorumOperation operation) {
-    attempt(() -> state.operations().put(operation));
+    attempt(() -> {
+      // As on Kubernetes, this ends the reconcile before its action.
+      if (state.operations().get(operation.getMetadata().getName()).isEmpty()) {
+        throw new IOException("the operation " + operation.getMetadata().getName() + " was withdrawn");
+      }
+      state.operations().put(operation);
+    });
   }
 
   @Override
