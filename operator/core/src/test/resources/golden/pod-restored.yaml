@@ -31,7 +31,7 @@ spec:
   automountServiceAccountToken: false
   containers:
   - args:
-    - "--config-file=/etc/kvorum/config/kvorum.yaml"
+    - "--version"
     env:
     - name: "_JAVA_OPTIONS"
       value: "-XX:MaxRAMPercentage=40"
@@ -184,7 +184,7 @@ spec:
     - mountPath: "/etc/kvorum/credentials"
       name: "credentials"
       readOnly: true
-  restartPolicy: "Always"
+  restartPolicy: "OnFailure"
   securityContext:
     fsGroup: 1000
     fsGroupChangePolicy: "OnRootMismatch"

@@ -54,7 +54,7 @@ public final class MemberPod {
    * @param beginning how the member starts
    * @param serving it goes behind the client Service once it is a voter
    * @param spreadHosts the scheduler must, not merely should, spread members over hosts; a claim that is bound already would make that a dead end
-   * @param restore its data directory is made from a backup before it starts
+   * @param restore the pod only makes the data directory from a backup, and completes
    */
   public record Start(MemberConfig.Beginning beginning, boolean serving, boolean spreadHosts, Optional<SeedRestore> restore) {
     /** From what is in the volume. */
@@ -100,7 +100,7 @@ public final class MemberPod {
                 .withHostname(name)
                 .withSubdomain(Names.peerService(cluster.getMetadata().getName()))
                 // Started once only when it forces a new cluster: a second time would throw away members that have joined since.
-                .withRestartPolicy(start.beginning().mode() == StartMode.FORCE_NEW_CLUSTER ? "Never" : "Always")
+                .withRestartPolicy(start.beginning().mode() == StartMode.FORCE_NEW_CLUSTER ? "Never" : start.restore().isPresent() ? "OnFailure" : "Always")
                 .withTerminationGracePeriodSeconds(
                     spec.podTemplate().terminationGracePeriodSeconds() == null ? GRACE_SECONDS : spec.podTemplate().terminationGracePeriodSeconds())
                 .withServiceAccountName(start.restore().map(one -> BackupJob.serviceAccount(spec)).orElse(null))
@@ -114,6 +114,8 @@ public final class MemberPod {
                 .withTopologySpreadConstraints(Spread.constraints(cluster, start.spreadHosts()))
                 .build())
         .build();
+    // The old members may still serve. Running the member's container anyway shows that its image and its mounts work.
+    start.restore().ifPresent(_ -> pod.getSpec().getContainers().getFirst().setArgs(List.of("--version")));
     return SpecMetadata.ofPods(cluster).addTo(pod);
   }
 

@@ -102,6 +102,20 @@ public record Observation(
       long memoryLimitBytes, String restoreWarning) {
     public static final List<String> IMAGE_FAULTS = List.of("ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull");
 
+    /** The waiting word of a pod that has filled its volume from a backup. It has completed without starting the member. */
+    public static final String RESTORED = "Restored";
+
+    /** The waiting word of a pod whose last attempt to read the backup has failed. */
+    public static final String RESTORE_FAILED = "RestoreFailed";
+
+    public boolean restored() {
+      return waitingWord.equals(RESTORED);
+    }
+
+    public boolean unschedulable() {
+      return waitingWord.equals("Unschedulable");
+    }
+
     /** Whether something keeps it from running. A pod that is merely starting does not fail. */
     public boolean failing() {
       return !ready && (restarts > 0 || !waitingReason.matches("(?s)|(Pending|ContainerCreating|PodInitializing)\\b.*"));

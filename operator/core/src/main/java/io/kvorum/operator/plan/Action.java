@@ -37,7 +37,7 @@ public sealed interface Action {
    *
    * @param initialPeers {@code name=url} of every member, this one included
    * @param clusterToken the member object's own, but after a quorum recovery the new one
-   * @param restore its data directory is made from a backup first; one that is complete already stays as it is
+   * @param restore its data directory is made from a backup, unless it is complete already. On Kubernetes, that pod then completes without starting the member.
    */
   record StartPod(String member, List<String> initialPeers, String clusterToken, StartMode mode, Optional<SeedRestore> restore) implements Action {
     public StartPod {

@@ -232,11 +232,11 @@ class BackupRungsTest {
   }
 
   @Test
-  void aRestoreInPlaceStopsEverybodyAndRemembersWhatWasSeen() {
+  void aRestoreInPlaceBeginsWithItsMemberAndRemembersWhatWasSeen() {
     Scene scene = scene(3);
     scene.backup("b", ended("Verified", Duration.ofHours(1), 99));
     Plan plan = operate(scene, Map.of("clusterRef", "c", "restoreInPlace", Map.of("backupRef", "b", "acknowledgeDataLoss", true)));
-    assertThat(plan.action().orElseThrow()).isInstanceOf(Action.DeletePod.class);
+    assertThat(plan.action().orElseThrow()).isInstanceOf(Action.CreateMember.class);
     CurrentAction current = plan.currentAction().orElseThrow();
     assertThat(current.type()).isEqualTo(CurrentAction.Type.RESTORE_IN_PLACE);
     assertThat(current.target()).as("the leader's volume is kept").isEqualTo("c-0");
@@ -252,6 +252,17 @@ class BackupRungsTest {
     scene.listKnown = false;
     Plan plan = operate(scene, Map.of("clusterRef", "c", "restoreInPlace", Map.of("backupRef", "b", "acknowledgeDataLoss", true)));
     assertThat(plan.currentAction().orElseThrow().term()).isEqualTo(1_000_000_120L);
+  }
+
+  @Test
+  void aRestoreFromALostPvcIsRejected() {
+    Scene scene = scene(3);
+    scene.backup("b", with(ended("Verified", Duration.ofHours(1), 99), "destination", Map.of("pvc", Map.of("claimName", "backups"))));
+    scene.lostBackupClaims = Set.of("backups");
+    Plan plan = operate(scene, Map.of("clusterRef", "c", "restoreInPlace", Map.of("backupRef", "b", "acknowledgeDataLoss", true)));
+    assertThat(plan.operations().get("o").phase()).isEqualTo(Phase.REJECTED);
+    assertThat(plan.operations().get("o").message()).contains("the PVC backups");
+    assertThat(plan.action()).isEmpty();
   }
 
   @Test
@@ -558,6 +569,6 @@ class BackupRungsTest {
         with(ended("Completed", Duration.ofMinutes(minutesAgo), 50), "artefact", Map.of("id", "b", "fromRevision", 40, "toRevision", 50, "clusterID", "1", "version", version));
     scene.backup("b", hole ? with(second, "conditions", List.of(Map.of("type", "Contiguous", "status", "False", "reason", "DeltaGap"))) : second);
     Plan plan = operate(scene, Map.of("clusterRef", "c", "restoreInPlace", Map.of("backupRef", "b", "revision", revision, "acknowledgeDataLoss", true)));
-    assertThat(plan.action().filter(Action.DeletePod.class::isInstance).isPresent()).isEqualTo(begins);
+    assertThat(plan.action().filter(Action.CreateMember.class::isInstance).isPresent()).isEqualTo(begins);
   }
 }

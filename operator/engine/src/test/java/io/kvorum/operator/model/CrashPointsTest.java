@@ -126,7 +126,7 @@ class CrashPointsTest {
       long before = history.world.store.clusterId;
       KvorumOperation operation = history.operation(Map.of("restoreInPlace", Map.of("backupRef", "b", "acknowledgeDataLoss", true)));
       return () -> history.settled() && history.world.store.clusterId == before + 1 && operation.getStatus().phase() == KvorumOperationStatus.Phase.SUCCEEDED
-          && history.world.members.keySet().stream().noneMatch(Set.of("c-0", "c-1", "c-2")::contains) && history.world.backups.size() == 2;
+          && history.world.members.keySet().stream().noneMatch(Set.of("c-0", "c-1", "c-2")::contains) && history.world.backups.size() == 3;
     });
   }
 

@@ -31,7 +31,7 @@ final class ModelBackups {
     KvorumBackupStatus status = backup.known();
     String request = backup.getMetadata().getAnnotations() == null ? "" : backup.getMetadata().getAnnotations().getOrDefault(Names.VERIFY, "");
     boolean asked = !request.isEmpty() && (status.verification() == null || !request.equals(status.verification().request()));
-    if (status.phase() == KvorumBackupStatus.Phase.PENDING && world.store.quorum() && world.store.leader != 0 && current == null) {
+    if (status.phase() == KvorumBackupStatus.Phase.PENDING && world.store.quorum() && world.store.leader != 0 && (current == null || current.type() == CurrentAction.Type.RESTORE_IN_PLACE)) {
       world.pods.keySet().stream().filter(name -> world.store.up(name) && !world.store.list.get(name).learner && !name.equals(busy)).findFirst()
           .ifPresent(source -> set(backup, Map.of("phase", "Running", "source", source)));
     } else if (status.phase() == KvorumBackupStatus.Phase.RUNNING && world.random.nextInt(4) == 0) {

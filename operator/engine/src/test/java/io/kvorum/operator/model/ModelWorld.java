@@ -77,6 +77,8 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
     boolean demandsCertificates;
     /** Evicted: it never runs again. */
     boolean ended;
+    /** It has filled its volume from a backup, and has completed. */
+    boolean restored;
     Instant created;
   }
 
@@ -93,6 +95,8 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
     boolean used;
     /** From a backup: once, whatever starts on it later. */
     boolean made;
+    /** The revision of the restored data, until a member has started with it. */
+    Optional<Long> restoredRevision = Optional.empty();
     /** The member never runs on this volume again, and does not say why. */
     boolean faulty;
     /** The member exits at each start and reports damaged data. */
@@ -153,6 +157,8 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
   /** A member whose process never comes up, empty for none. */
   String neverRuns = "";
 
+  /** Why no backup can be restored, empty if they can. */
+  String unreadableBackups = "";
   /** What the members report on their metrics ports. */
   final Map<String, ProgressReport> progress = new HashMap<>();
 
@@ -180,6 +186,10 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
   }
 
   boolean running(String name) {
+    return started(name) && pods.get(name).restore.isEmpty();
+  }
+
+  private boolean started(String name) {
     Pod pod = pods.get(name);
     return pod != null && trust.map(model -> model.hasFiles(name)).orElse(true) && isUsable(claims.get(name)) && !name.equals(neverRuns) && pod.goneIn < 0 && pod.notReadyFor == 0 && !pod.broken && !pod.rejectsFile && !pod.ended && !pod.node.isEmpty() && nodes.get(pod.node).ready();
   }
@@ -265,11 +275,16 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
       if (running(name) && pod.mode == StartMode.NEW && store.clusterId == 0) {
         store.form(name, peerUrl(name));
       }
-      if (running(name) && pod.restore.isPresent() && !claims.get(name).made) {
-        claims.get(name).made = true;
-        assertThat(pods.keySet()).as("nobody of the old cluster runs beside a restore").containsExactly(name);
+      if (started(name) && pod.restore.isPresent() && unreadableBackups.isEmpty()) {
         SeedRestore restore = pod.restore.get();
-        store.restored(name, peerUrl(name), restore.revision().orElse(ModelBackups.revisionOf(this, restore.id())) + restore.revisionBump());
+        claims.get(name).restoredRevision = Optional.of(restore.revision().orElse(ModelBackups.revisionOf(this, restore.id())) + restore.revisionBump());
+        pod.restored = true;
+      }
+      if (running(name) && claims.containsKey(name) && claims.get(name).restoredRevision.isPresent() && !claims.get(name).made) {
+        claims.get(name).made = true;
+        assertThat(pods.keySet()).as("nobody of the old cluster runs beside a restored member")
+            .allMatch(other -> other.equals(name) || (pods.get(other).goneIn >= 0 && !nodes.get(pods.get(other).node).ready()));
+        store.restored(name, peerUrl(name), claims.get(name).restoredRevision.get());
       }
       if (running(name) && pod.mode == StartMode.FORCE_NEW_CLUSTER && store.list.size() > 1) {
         store.force(name);
@@ -289,6 +304,7 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
     pods.forEach((name, pod) -> podStates.add(new PodState(
         name, pod.uid, pod.created, pod.hash, pod.version, running(name) && (store.list.containsKey(name)), !pod.broken && !pod.rejectsFile && isUsable(claims.get(name)), pod.goneIn >= 0, pod.node,
         pod.ended ? "Evicted" : pod.broken && imageMissing ? "ImagePullBackOff" : pod.broken || pod.rejectsFile ? "CrashLoopBackOff" : "", 0, pod.serves, pod.ended, pod.broken && imageMissing ? "ImagePullBackOff" : "", termination(name), 0, "")));
+    podStates.replaceAll(this::withRestore);
     podStates.removeIf(pod -> !members.containsKey(pod.member()));
     List<ClaimState> claimStates = new ArrayList<>();
     claims.keySet().forEach(name -> claimStates.add(currentClaim(name).orElseThrow()));
@@ -299,6 +315,17 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
         new Observation.Facts(template, true, config, true, List.of(), Certificates.NONE, true, 0, false, List.of(), "", false, Optional.empty(),
             Optional.of("no RuntimeClass").filter(_ -> template.equals(rejectedTemplate))), inventory())
         .withPlacement(scheduler.map(ModelScheduler::observe).orElse(Placement.NONE));
+  }
+
+  private PodState withRestore(PodState state) {
+    Pod pod = pods.get(state.member());
+    if (pod.restore.isEmpty() || !(pod.restored || (started(state.member()) && !unreadableBackups.isEmpty()))) {
+      return state;
+    }
+    String word = pod.restored ? "Restored" : "RestoreFailed";
+    return new PodState(
+        state.member(), pod.uid, pod.created, pod.hash, pod.version, false, false, state.terminating(), pod.node,
+        pod.restored ? word : word + ": " + unreadableBackups, 0, false, pod.restored, word);
   }
 
   @Override
@@ -460,7 +487,7 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
     } else if (action.restore().isPresent()) {
       assertThat(claim.used && !members.get(action.member()).getSpec().initialPeers().contains(action.initialPeers().getFirst()))
           .as("%s is restored on a volume of its own", action.member()).isFalse();
-    } else if (action.mode() == StartMode.EXISTING) {
+    } else if (action.mode() == StartMode.EXISTING && claim.restoredRevision.isEmpty()) {
       assertThat(entry).as("%s starts after the cluster has accepted it", action.member()).isNotNull();
       assertThat(action.initialPeers()).as("initial peers of %s", action.member()).contains(action.member() + "=" + peerUrl(action.member()));
     }
@@ -503,7 +530,7 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
       return;
     }
     boolean votes = store.list.containsKey(member) && !store.list.get(member).learner;
-    assertThat(votes && claims.containsKey(member) && claims.get(member).terminating && pod.restore.isEmpty() && !cluster.isMarkedForDeletion())
+    assertThat(votes && claims.containsKey(member) && claims.get(member).terminating && !store.undoRestore.containsKey(member) && !cluster.isMarkedForDeletion())
         .as("%s votes, and its PVC vanishes with the pod that is deleted", member).isFalse();
     if (pod.ended) {
       pods.remove(member);

@@ -2,13 +2,27 @@ package io.kvorum.operator.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.KvorumBackupSpec;
+import io.kvorum.operator.crd.KvorumBackupStatus;
+import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
+import io.kvorum.operator.crd.KvorumClusterStatus;
+import io.kvorum.operator.crd.KvorumClusterStatusBuilder;
 import io.kvorum.operator.crd.KvorumOperationStatus;
 import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
+import io.kvorum.operator.observe.Observation.NodeState;
+import io.kvorum.operator.plan.Steps;
+import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** A restore in place is undone if it misses its deadline, and never after it has succeeded. */
+/**
+ * A restore in place stops the old members last. It is undone if it fails, and never after it has
+ * succeeded.
+ */
 class RestoreInPlaceTest {
   private static final String RESTORED = "c-3";
 
@@ -16,16 +30,155 @@ class RestoreInPlaceTest {
   private final ModelWorld world = history.world;
   private long oldClusterId;
 
+  private Map<String, ModelWorld.Pod> oldPods;
+
   @BeforeEach
-  void restoreUntilTheNewMemberHasAPod() {
+  void requestARestore() {
     await(history::settled);
     oldClusterId = world.store.clusterId;
+    oldPods = Map.copyOf(world.pods);
     PlannedWork.RESTORE_IN_PLACE.begin(history);
-    await(() -> world.pods.containsKey(RESTORED));
+  }
+
+  private void awaitRestoredMembersPod() {
+    await(() -> world.pods.containsKey(RESTORED) && world.pods.get(RESTORED).restore.isEmpty());
+  }
+
+  private void awaitStep(String step) {
+    await(() -> restore().step().equals(step));
+  }
+
+  private void cutOff(String member) {
+    world.nodes.put("cut", new NodeState("cut", "zone0", true, false, false, false));
+    world.pods.get(member).node = "cut";
+  }
+
+  /** Fails unless the restore ends within that time, and has stopped no old member. */
+  private void assertEndsHarmlessly(int seconds, Phase phase, String message) {
+    assertThat(history.until(seconds, () -> restore().phase().isFinal()))
+        .as(() -> history.tail(30))
+        .isTrue();
+    assertThat(restore().phase()).isEqualTo(phase);
+    assertThat(restore().message()).contains(message);
+    await(
+        () ->
+            !world.members.containsKey(RESTORED)
+                && world.cluster.getStatus().currentAction() == null);
+    assertThat(world.pods).isEqualTo(oldPods);
+    assertThat(world.pods.values()).allMatch(pod -> pod.goneIn < 0);
+    assertThat(world.claims).containsOnlyKeys(oldPods.keySet());
+    assertThat(world.store.clusterId).isEqualTo(oldClusterId);
+  }
+
+  @Test
+  void anUnreadableBackupEndsItAtOnce() {
+    world.unreadableBackups = "WrongKey: another key";
+    assertEndsHarmlessly(15, Phase.FAILED, "WrongKey: another key");
+  }
+
+  @Test
+  void aQuotaThatRefusesItsPvcEndsItAtOnce() {
+    world.claimQuota = 3;
+    assertEndsHarmlessly(15, Phase.FAILED, "exceeded quota");
+  }
+
+  @Test
+  void aPodThatNeverFillsTheVolumeEndsItAtTheDeadline() {
+    world.neverRuns = RESTORED;
+    assertEndsHarmlessly(320, Phase.FAILED, "deadline");
+  }
+
+  @Test
+  void anUnreachableMajorityThatMayStillServeRejectsIt() {
+    cutOff("c-1");
+    cutOff("c-2");
+    assertEndsHarmlessly(2, Phase.REJECTED, "c-1, c-2");
+  }
+
+  @Test
+  void anOperatorThatReturnsAfterTheDeadlineStopsNoMember() {
+    awaitStep("Backup");
+    world.tick(3600);
+    history.restartOperator();
+    assertEndsHarmlessly(2, Phase.FAILED, "deadline");
+  }
+
+  @Test
+  void itDoesNotWaitForAnUnreachableNode() {
+    cutOff("c-2");
+    assertThat(history.until(60, () -> restore().step().equals("Grow")))
+        .as(() -> history.tail(30))
+        .isTrue();
+    assertThat(world.store.clusterId).isNotEqualTo(oldClusterId);
+  }
+
+  @Test
+  void theLastWritesAreBackedUpAfterTheVolumeIsFilledAndBeforeAMemberStops() {
+    await(() -> world.backups.size() == 2);
+    assertThat(world.claims.get(RESTORED).restoredRevision).isPresent();
+    assertThat(world.pods).as("no pod holds the backups' PVC").isEqualTo(oldPods);
+    await(() -> oldPods.values().stream().anyMatch(pod -> pod.goneIn >= 0));
+    assertThat(world.backups.values())
+        .allMatch(backup -> backup.known().usable())
+        .anyMatch(backup -> backup.getSpec().type() == KvorumBackupSpec.Type.DELTA);
+  }
+
+  @Test
+  void aLastBackupThatHangsIsDeletedAndDoesNotFailIt() {
+    await(() -> world.backups.size() == 2);
+    String last =
+        world.backups.keySet().stream().filter(name -> !name.equals("b")).findFirst().orElseThrow();
+    world
+        .backups
+        .get(last)
+        .setStatus(
+            KvorumBackupStatusBuilder.builder().phase(KvorumBackupStatus.Phase.VERIFYING).build());
+    await(() -> restore().phase() == Phase.SUCCEEDED);
+    assertThat(world.backups).doesNotContainKey(last);
+  }
+
+  @Test
+  void anOldMemberGetsItsPodBackWhileTheVolumeIsFilled() {
+    world.neverRuns = RESTORED;
+    awaitStep("Fill");
+    world.pods.remove("c-1");
+    world.pods.remove("c-2");
+    assertThat(history.until(30, () -> world.store.upVoters() == 3 && world.pods.get("c-2").serves))
+        .as(() -> history.tail(30))
+        .isTrue();
+  }
+
+  @Test
+  void aRestoredMemberThatDoesNotStartGivesTheClusterBack() {
+    awaitStep("Stop");
+    world.neverRuns = RESTORED;
+    await(() -> restore().phase() == Phase.FAILED);
+    await(history::settled);
+    assertThat(world.store.clusterId).isEqualTo(oldClusterId);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"Stop", "Create", "Restore"})
+  void aRestoreThatAnEarlierReleaseBeganIsFinished(String step) {
+    awaitStep(step.equals("Restore") ? "Fill" : "Create");
+    boolean named = !step.equals("Stop");
+    if (!named) {
+      world.members.remove(RESTORED);
+      world.claims.remove(RESTORED);
+    }
+    world.pods.keySet().removeIf(name -> named || name.equals("c-0"));
+    KvorumClusterStatus status = world.cluster.getStatus();
+    CurrentAction former =
+        Steps.about(status.currentAction(), named ? RESTORED : "", step, world.now);
+    world.cluster.setStatus(
+        KvorumClusterStatusBuilder.builder(status).currentAction(former).build());
+    await(() -> restore().phase() == Phase.SUCCEEDED && history.settled());
+    assertThat(world.store.list).hasSize(3).doesNotContainKeys("c-0", "c-1", "c-2");
   }
 
   @Test
   void theOldMembersStartAgainAfterALateRestoreIsUndone() {
+    awaitRestoredMembersPod();
     // The operator is absent until after the deadline.
     for (int minute = 0; minute < 20; minute++) {
       world.tick(60);
@@ -44,6 +197,7 @@ class RestoreInPlaceTest {
 
   @Test
   void replacingTheRestoredMemberKeepsTheRestoredCluster() {
+    awaitRestoredMembersPod();
     world.members.get(RESTORED).getMetadata().setDeletionTimestamp(world.now.toString());
 
     await(() -> !world.members.containsKey(RESTORED) && history.settled());
@@ -54,7 +208,7 @@ class RestoreInPlaceTest {
   }
 
   private KvorumOperationStatus restore() {
-    return world.operations.values().iterator().next().getStatus();
+    return world.operations.values().iterator().next().known();
   }
 
   private void await(BooleanSupplier reached) {

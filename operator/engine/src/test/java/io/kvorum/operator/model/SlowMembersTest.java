@@ -52,7 +52,11 @@ class SlowMembersTest {
     assertThat(shown()).isEqualTo(member + ": " + activity + ", 240 bytes");
     world.neverRuns = "";
     await(history::settled);
-    assertThat(world.pods.get(member)).isSameAs(pod);
+    if (pod.restore.isPresent()) {
+      assertThat(pod.restored).as("it has completed, and the member has its own pod").isTrue();
+    } else {
+      assertThat(world.pods.get(member)).isSameAs(pod);
+    }
     assertThat(shown()).isEmpty();
   }
 
@@ -92,7 +96,7 @@ class SlowMembersTest {
             Map.of("restoreInPlace", Map.of("backupRef", "b", "acknowledgeDataLoss", true)));
     keepsItsPodForTwoHours("c-3", "Restoring");
     assertThat(restore.getStatus().phase()).isEqualTo(Phase.SUCCEEDED);
-    assertThat(world.backups).hasSize(2);
+    assertThat(world.backups).as("one before the stop, and one after the restore").hasSize(3);
   }
 
   @Test

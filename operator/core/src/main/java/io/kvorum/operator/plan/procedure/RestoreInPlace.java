@@ -8,14 +8,15 @@ import io.kvorum.operator.crd.CurrentAction.Type;
 import io.kvorum.operator.crd.CurrentActionBuilder;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumMemberSpec.JoinMode;
-import io.kvorum.operator.crd.KvorumMemberStatus.Phase;
+import io.kvorum.operator.crd.KvorumMemberStatus;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationSpec;
-import io.kvorum.operator.crd.KvorumOperationStatus;
+import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.SeedRestore;
 import io.kvorum.operator.event.EventReason;
+import io.kvorum.operator.event.Text;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import io.kvorum.operator.plan.Action;
@@ -23,209 +24,571 @@ import io.kvorum.operator.plan.ActionParameters;
 import io.kvorum.operator.plan.ActionParameters.Restore;
 import io.kvorum.operator.plan.BackupFacts;
 import io.kvorum.operator.plan.Draft;
+import io.kvorum.operator.plan.MemberDiagnosis;
 import io.kvorum.operator.plan.MemberProgress;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.Steps;
+import io.kvorum.operator.plan.VolumeHealth;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
 /**
- * Puts the cluster back to a backup. The member of the current action is the new one that is made from it, once it has a name; its target is the former member whose
- * volume is kept.
+ * Replaces the cluster's data with a backup. The member of the current action is the new one.
  *
  * <ol>
- *   <li>Stop: every pod goes, and is proven gone by its absence.
- *   <li>Create: a member that never was, on a volume of its own. The volumes of the others are as they were until the new one leads.
- *   <li>Restore: its pod makes its data directory from the backup and starts. Revisions jump beyond all that were seen before, and watches from before end.
- *   <li>Discard: it leads alone; its cluster id and token are latched, and the other members' objects and claims go, but for the volume of the former leader, which is
- *       kept with its member id. Then the cluster grows, and {@link Aftermath} takes a backup.
- *   <li>Undo: it did not lead before the deadline. The new member goes, and the others start again on their volumes.
+ *   <li>Create: the new member gets its object and its PVC.
+ *   <li>Fill: a pod restores the backup onto that PVC, and completes without starting the member.
+ *       Revisions jump beyond all that clients have seen.
+ *   <li>Backup: that pod is deleted, and the {@link ClosingBackup} saves the last writes.
+ *   <li>Stop: the old members have served until now. Their pods are deleted. One on an unreachable
+ *       node may still run, which is harmless as long as those are a minority.
+ *   <li>Start: the new member starts on its data. When it leads, its cluster ID is recorded.
+ *   <li>Discard: the old members and their PVCs are deleted, except for the former leader's PVC.
+ *       Then the cluster grows, and {@link Aftermath} takes a backup.
  * </ol>
+ *
+ * <p>Before Discard, any failure leads to Undo. That deletes the new member, and old ones that were
+ * stopped start again on their volumes. Each of those steps has the operation's deadline.
  */
 public final class RestoreInPlace implements Procedure {
-  static final String STOP = "Stop";
-  static final String CREATE = "Create";
-  static final String RESTORE = "Restore";
-  static final String DISCARD = "Discard";
-  static final String UNDO = "Undo";
+  private static final String CREATE = "Create";
+  private static final String FILL = "Fill";
+  private static final String BACKUP = "Backup";
+  private static final String STOP = "Stop";
+  private static final String START = "Start";
+  private static final String DISCARD = "Discard";
+  private static final String UNDO = "Undo";
+
+  /** Releases before 0.8.0 filled the PVC and started the member in one pod, after the stop. */
+  private static final String FILL_AND_START = "Restore";
+
   private static final long REVISION_BUMP = 1_000_000_000L;
 
-  /** Why it cannot be done; empty when it can. */
-  public static Optional<String> refusal(Situation situation, KvorumOperationSpec.RestoreInPlace wish) {
-    Places.Found found = find(situation, wish, 0);
-    Optional<String> uncovered = found.restore().flatMap(restore -> Places.uncovered(wish.backupRef(), restore, situation.observation().backups().all()));
-    return found.restore().isPresent() ? BackupFacts.restoreRefusal(situation, wish.backupRef()).or(() -> uncovered) : Optional.of(found.problem());
+  /** A refused write or a crash may be an accident, but not this often. */
+  private static final int ATTEMPTS = 3;
+
+  /** The cluster is down while the new member starts, so that may stall only for this long. */
+  private static final Duration START_PATIENCE = Duration.ofMinutes(5);
+
+  /** The reasons for which a pod waits that no retry removes. */
+  private static final Set<String> PERMANENT =
+      Set.of(
+          PodState.RESTORE_FAILED,
+          "CreateContainerConfigError",
+          "InvalidImageName",
+          "ErrImageNeverPull");
+
+  /** Returns why the restore cannot begin. */
+  public static Optional<String> refusal(
+      Situation situation, KvorumOperationSpec.RestoreInPlace request) {
+    Places.Found found = find(situation, request, 0);
+    if (found.restore().isEmpty()) {
+      return Optional.of(found.problem());
+    }
+    List<KvorumBackup> backups = situation.observation().backups().all();
+    return BackupFacts.restoreRefusal(situation, request.backupRef())
+        .or(
+            () ->
+                DeltaIndex.find(request.backupRef(), backups)
+                    .flatMap(Chains::claim)
+                    .filter(situation.observation().backups().lostClaims()::contains)
+                    .map(
+                        claim ->
+                            "the PVC "
+                                + claim
+                                + " with this backup is gone or being deleted; choose another"
+                                + " backup"))
+        .or(() -> Places.uncovered(request.backupRef(), found.restore().get(), backups))
+        .or(() -> stopRefusal(situation, ""));
   }
 
-  /** Begins; the caller has asked {@link #refusal}. */
+  /** Returns why the members other than the new one must not be stopped. */
+  private static Optional<String> stopRefusal(Situation situation, String newMember) {
+    List<String> cutOff =
+        situation.voters().stream().filter(MemberView::unreachable).map(MemberView::name).toList();
+    if (cutOff.size() >= Situation.quorum(situation.voterCount())) {
+      return Optional.of(
+          "a majority ("
+              + String.join(", ", cutOff)
+              + ") is on unreachable nodes, and may still accept writes there; repair those nodes,"
+              + " or turn them off and delete their Node objects, and request the restore again");
+    }
+    return situation.members().stream()
+        .filter(
+            member ->
+                !member.name().equals(newMember)
+                    && member.podHoldsVolume()
+                    && !member.pod().orElseThrow().terminating())
+        .findFirst()
+        .map(
+            member ->
+                VolumeHealth.describe(member)
+                    + ", so the member could not start again; wait until it is replaced, or delete"
+                    + " its pod yourself to give up this copy of the data");
+  }
+
+  /** Begins the procedure. The caller has asked {@link #refusal}. */
   public static void begin(Situation situation, KvorumOperation operation, Draft draft) {
     String name = operation.getMetadata().getName();
     Duration bound = Duration.ofSeconds(operation.getSpec().deadlineSeconds());
-    String kept = situation.leading().or(() -> situation.members().stream().filter(member -> !member.volumeLost() && member.id() != 0).findFirst())
-        .map(MemberView::name).orElse("");
-    // Without an answer: data that came from a backup before has gone on from there.
-    // A forced promotion skips as many revisions as a restore, and the status does not say whether it was forced.
-    long promoted = situation.status().standby() == null ? 0 : situation.status().standby().promotedRevision();
-    long seen = LongStream.concat(
-        LongStream.of(situation.status().memory().revisionFloor(), promoted == 0 ? 0 : promoted + REVISION_BUMP),
-        situation.members().stream().flatMap(member -> member.answer().stream()).mapToLong(MemberAnswer::revision)).max().orElse(0);
-    CurrentAction action = new Restore(kept, seen).into(Steps.begin(Type.RESTORE_IN_PLACE, "", STOP, situation.at(), bound, name, "requested by " + name));
-    draft.operation(operation, KvorumOperationStatus.Phase.RUNNING, STOP, "");
-    draft.event(EventReason.RESTORING, "", "restoring KvorumBackup " + operation.getSpec().restoreInPlace().backupRef() + ": all members are stopped");
-    draft.current(action);
-    new RestoreInPlace().advance(situation, action, draft);
+    CurrentAction action =
+        Steps.begin(
+            Type.RESTORE_IN_PLACE,
+            newName(situation, draft),
+            CREATE,
+            situation.at(),
+            bound,
+            name,
+            "requested by " + name);
+    draft.operation(operation, Phase.RUNNING, CREATE, "");
+    draft.event(
+        EventReason.RESTORING,
+        "",
+        "restoring KvorumBackup "
+            + operation.getSpec().restoreInPlace().backupRef()
+            + " onto a new PVC; the members are stopped afterwards");
+    new RestoreInPlace()
+        .advance(
+            situation,
+            new Restore(keptMember(situation), seenRevision(situation)).into(action),
+            draft);
   }
 
-  private static Places.Found find(Situation situation, KvorumOperationSpec.RestoreInPlace wish, long seen) {
-    List<KvorumBackup> all = situation.observation().backups().all();
-    long end = DeltaIndex.find(wish.backupRef(), all).map(Chains::revision).orElse(0L);
-    long target = wish.revision() == null ? end : wish.revision();
-    long bump = REVISION_BUMP + Math.max(0, seen - target);
-    return Places.of(wish.backupRef(), Optional.ofNullable(wish.revision()), Optional.empty(), all, bump, true);
+  /** Whether this is a restore that has not stopped the old members yet. */
+  public static boolean isPreparing(CurrentAction action) {
+    return action.type() == Type.RESTORE_IN_PLACE
+        && List.of(CREATE, FILL, BACKUP).contains(action.step());
+  }
+
+  private static String newName(Situation situation, Draft draft) {
+    return situation.cluster().getMetadata().getName() + "-" + draft.ordinal();
+  }
+
+  private static String keptMember(Situation situation) {
+    return situation
+        .leading()
+        .or(
+            () ->
+                situation.members().stream()
+                    .filter(member -> !member.volumeLost() && member.id() != 0)
+                    .findFirst())
+        .map(MemberView::name)
+        .orElse("");
+  }
+
+  /** Returns the highest revision that a client may have seen, also if no member responds. */
+  private static long seenRevision(Situation situation) {
+    // A forced promotion skips as many revisions as a restore, and the status does not say whether
+    // it was forced.
+    long promoted =
+        situation.status().standby() == null ? 0 : situation.status().standby().promotedRevision();
+    return LongStream.concat(
+            LongStream.of(
+                situation.status().memory().revisionFloor(),
+                promoted == 0 ? 0 : promoted + REVISION_BUMP),
+            situation.members().stream()
+                .flatMap(member -> member.answer().stream())
+                .mapToLong(MemberAnswer::revision))
+        .max()
+        .orElse(0);
+  }
+
+  private static long target(Situation situation, KvorumOperationSpec.RestoreInPlace request) {
+    return request.revision() != null
+        ? request.revision()
+        : DeltaIndex.find(request.backupRef(), situation.observation().backups().all())
+            .map(Chains::revision)
+            .orElse(0L);
+  }
+
+  private static Places.Found find(
+      Situation situation, KvorumOperationSpec.RestoreInPlace request, long seen) {
+    long bump = REVISION_BUMP + Math.max(0, seen - target(situation, request));
+    return Places.of(
+        request.backupRef(),
+        Optional.ofNullable(request.revision()),
+        Optional.empty(),
+        situation.observation().backups().all(),
+        bump,
+        true);
   }
 
   @Override
   public void advance(Situation situation, CurrentAction action, Draft draft) {
-    draft.progress(Reason.RESTORING, "restore: " + action.step() + (action.member().isEmpty() ? "" : " " + action.member()));
     draft.current(action);
-    boolean undecided = List.of(STOP, CREATE, RESTORE).contains(action.step());
-    boolean late = operation(situation, action).isEmpty() || MemberProgress.isLate(situation, action);
-    if (undecided && late) {
-      undo(situation, Steps.about(action, action.member(), UNDO, situation.at()), draft, "it was not done before the deadline" + why(situation, action));
+    KvorumOperation operation =
+        situation
+            .operationOf(action)
+            .filter(found -> found.getSpec().restoreInPlace() != null)
+            .orElse(null);
+    if (action.step().equals(DISCARD)) {
+      discard(situation, action, Optional.ofNullable(operation), draft);
+      return;
+    }
+    Optional<String> failure =
+        operation == null
+            ? Optional.of("its operation was deleted")
+            : failure(situation, action, operation);
+    if (action.step().equals(UNDO) || failure.isPresent()) {
+      undo(
+          situation,
+          action,
+          action.step().equals(UNDO) ? action.reason() : failure.orElseThrow(),
+          draft);
+      return;
+    }
+    MemberView member = situation.member(action.member()).orElse(null);
+    if (member == null) {
+      create(situation, action, draft);
       return;
     }
     switch (action.step()) {
-      case STOP -> stop(situation, action, draft);
-      case CREATE -> create(situation, action, draft);
-      case RESTORE -> restore(situation, action, draft);
-      case DISCARD -> discard(situation, action, draft);
-      default -> undo(situation, action, draft, action.reason());
-    }
-  }
-
-  private static String why(Situation situation, CurrentAction action) {
-    return situation.member(action.member()).flatMap(MemberView::pod).map(PodState::waitingReason).filter(reason -> !reason.isEmpty())
-        .map(reason -> ": " + reason).orElse("");
-  }
-
-  private void stop(Situation situation, CurrentAction action, Draft draft) {
-    if (situation.observation().pods().isEmpty()) {
-      String name = situation.cluster().getMetadata().getName() + "-" + draft.ordinal();
-      draft.current(Steps.about(action, name, CREATE, situation.at()));
-      return;
-    }
-    situation.observation().pods().stream().filter(pod -> !pod.terminating()).findFirst().ifPresent(pod -> {
-      draft.current(Steps.issue(action));
-      draft.act(new Action.DeletePod(pod.member(), pod.uid(), "Restore"));
-    });
-  }
-
-  private void create(Situation situation, CurrentAction action, Draft draft) {
-    if (situation.member(action.member()).isPresent()) {
-      restore(situation, Steps.about(action, action.member(), RESTORE, situation.at()), draft);
-      return;
-    }
-    int ordinal = Names.ordinalOf(action.member());
-    draft.current(Steps.issue(action));
-    draft.act(new Action.CreateMember(action.member(), ordinal, JoinMode.RESTORE_SEED, token(situation, action)));
-    draft.event(EventReason.MEMBER_CREATED, action.member(), "member " + action.member() + " was created for the restore");
-  }
-
-  /** The new cluster's token: another one than before, so that nobody of the old cluster meets it. */
-  private static String token(Situation situation, CurrentAction action) {
-    return situation.cluster().getMetadata().getName() + "-" + action.operation() + "-" + action.startedAt();
-  }
-
-  private void restore(Situation situation, CurrentAction action, Draft draft) {
-    draft.current(action);
-    MemberView member = situation.member(action.member()).orElse(null);
-    if (member == null || member.volumeLost()) {
-      undo(situation, Steps.about(action, action.member(), UNDO, situation.at()), draft, "the new member's volume is gone");
-      return;
-    }
-    if (member.pod().isEmpty()) {
-      Places.Found found = find(situation, operation(situation, action).orElseThrow().getSpec().restoreInPlace(), ActionParameters.of(action, Restore.class).seenRevision());
-      if (found.restore().isEmpty()) {
-        undo(situation, Steps.about(action, action.member(), UNDO, situation.at()), draft, found.problem());
-        return;
+      case CREATE ->
+          fill(situation, Steps.to(action, FILL, situation.at()), member, operation, draft);
+      case FILL -> fill(situation, action, member, operation, draft);
+      case BACKUP -> backUp(situation, action, member, operation, draft);
+      case STOP -> stop(situation, action, member, draft);
+      case START -> start(situation, action, member, draft);
+      case FILL_AND_START -> {
+        if (member.pod().isPresent()) {
+          start(situation, action, member, draft);
+        } else {
+          fill(situation, Steps.to(action, FILL, situation.at()), member, operation, draft);
+        }
       }
-      draft.phase(member.name(), Phase.STARTING);
-      draft.current(Steps.issue(action));
-      draft.act(start(member, found.restore()));
+      default ->
+          undo(situation, action, "this operator does not know the step " + action.step(), draft);
+    }
+  }
+
+  /** Returns why the restore must be undone. */
+  private static Optional<String> failure(
+      Situation situation, CurrentAction action, KvorumOperation operation) {
+    Optional<MemberView> member = situation.member(action.member());
+    Optional<PodState> pod = member.flatMap(MemberView::pod);
+    String waiting =
+        pod.map(PodState::waitingReason)
+            .filter(reason -> !reason.isEmpty())
+            .map(reason -> ": " + reason)
+            .orElse("");
+    if (isLate(
+        situation, action, member, Duration.ofSeconds(operation.getSpec().deadlineSeconds()))) {
+      return Optional.of(
+          "the step " + action.step() + " was not done before the deadline" + waiting);
+    }
+    boolean created = !action.step().equals(CREATE) && !action.member().isEmpty();
+    if (created && member.filter(found -> !found.volumeLost()).isEmpty()) {
+      return Optional.of("the new member's volume is gone");
+    }
+    if (member.filter(MemberView::unreachable).isPresent()) {
+      return Optional.of("the node of the new member " + action.member() + " is unreachable");
+    }
+    if (pod.filter(
+            found ->
+                PERMANENT.contains(found.waitingWord())
+                    || (!found.ready() && found.restarts() >= ATTEMPTS))
+        .isPresent()) {
+      return Optional.of("the pod of the new member " + action.member() + " has failed" + waiting);
+    }
+    boolean refused =
+        action.attempt() >= ATTEMPTS
+            && !action.outcome().isEmpty()
+            && !action.outcome().equals(CurrentAction.DONE);
+    if (refused && !action.step().equals(BACKUP)) {
+      return Optional.of(action.outcome());
+    }
+    return isPreparing(action) || action.step().equals(STOP)
+        ? stopRefusal(situation, action.member())
+        : Optional.empty();
+  }
+
+  /**
+   * An operator that was paused or stopped must not go on with a restore that its user has given
+   * up.
+   */
+  private static boolean isLate(
+      Situation situation, CurrentAction action, Optional<MemberView> member, Duration deadline) {
+    boolean completedLongAgo =
+        action.step().equals(FILL)
+            && member
+                .flatMap(MemberView::pod)
+                .filter(PodState::restored)
+                .flatMap(PodState::lastTermination)
+                .filter(
+                    ended ->
+                        ended.finishedAt().isAfter(Instant.EPOCH)
+                            && ended.finishedAt().plus(deadline).isBefore(situation.at()))
+                .isPresent();
+    Duration stalled =
+        member
+            .filter(_ -> List.of(FILL, START, FILL_AND_START).contains(action.step()))
+            .map(working -> MemberProgress.stalledFor(situation, working, action.stepSince()))
+            .orElse(situation.since(action.stepSince()));
+    return completedLongAgo || stalled.compareTo(deadline) > 0;
+  }
+
+  private static void create(Situation situation, CurrentAction written, Draft draft) {
+    // Releases before 0.8.0 began with the stop, and named the member afterwards.
+    CurrentAction action =
+        written.member().isEmpty()
+            ? Steps.about(written, newName(situation, draft), CREATE, situation.at())
+            : written;
+    // With another token, no member of the old cluster can join the new one.
+    String token =
+        situation.cluster().getMetadata().getName()
+            + "-"
+            + action.operation()
+            + "-"
+            + action.startedAt();
+    show("creating the member " + action.member() + " and its PVC", draft);
+    issue(
+        action,
+        new Action.CreateMember(
+            action.member(), Names.ordinalOf(action.member()), JoinMode.RESTORE_SEED, token),
+        draft);
+    draft.event(
+        EventReason.MEMBER_CREATED,
+        action.member(),
+        "member " + action.member() + " was created for the restore");
+  }
+
+  private static void fill(
+      Situation situation,
+      CurrentAction action,
+      MemberView member,
+      KvorumOperation operation,
+      Draft draft) {
+    show(
+        "reading the backup onto the PVC of " + member.name() + ", before any member is stopped",
+        draft);
+    draft.current(action);
+    PodState pod = member.pod().orElse(null);
+    if (pod == null) {
+      Places.Found found =
+          find(
+              situation,
+              operation.getSpec().restoreInPlace(),
+              ActionParameters.of(action, Restore.class).seenRevision());
+      if (found.restore().isEmpty()) {
+        undo(situation, action, found.problem(), draft);
+      } else {
+        draft.phase(member.name(), KvorumMemberStatus.Phase.STARTING);
+        issue(action, startPod(member, found.restore()), draft);
+      }
+    } else if (pod.restored()) {
+      warnOfUncertainTime(member, draft);
+      backUp(situation, Steps.to(action, BACKUP, situation.at()), member, operation, draft);
+    } else if (pod.unschedulable()) {
+      draft.explain(
+          "if no node has room, delete the pod of a follower, which is not created again"
+              + " meanwhile");
+    }
+  }
+
+  private static void backUp(
+      Situation situation,
+      CurrentAction action,
+      MemberView member,
+      KvorumOperation operation,
+      Draft draft) {
+    draft.current(action);
+    // The pod may hold the only attachment of the backups' PVC.
+    if (member.pod().isPresent()) {
+      show("the PVC of " + member.name() + " is filled", draft);
+      delete(action, member.pod().get(), draft);
       return;
     }
-    Optional<MemberAnswer> answer = RecoverQuorum.alone(situation, member).filter(found -> found.clusterId() != situation.clusterId());
+    Optional<String> saved =
+        ClosingBackup.advance(
+            situation, action, Duration.ofSeconds(operation.getSpec().deadlineSeconds()), draft);
+    if (saved.isEmpty()) {
+      return;
+    }
+    long seen = ActionParameters.of(action, Restore.class).seenRevision();
+    long floor = Math.max(seen, target(situation, operation.getSpec().restoreInPlace()));
+    if (seenRevision(situation) >= floor + REVISION_BUMP / 2) {
+      draft.current(
+          undoing(
+              situation,
+              action,
+              "the members' revision has come too close to the restored one; request the restore"
+                  + " again"));
+      return;
+    }
+    show("stopping the old members", draft);
+    draft.event(
+        EventReason.RESTORING,
+        "",
+        "the backup has been read, and all members are stopped; " + saved.get());
+    draft.current(
+        new Restore(keptMember(situation), seen).into(Steps.to(action, STOP, situation.at())));
+  }
+
+  private static void stop(
+      Situation situation, CurrentAction action, MemberView member, Draft draft) {
+    List<PodState> left =
+        situation.observation().pods().stream()
+            .filter(
+                pod ->
+                    !pod.terminating()
+                        || situation.member(pod.member()).filter(MemberView::unreachable).isEmpty())
+            .toList();
+    if (left.isEmpty()) {
+      start(situation, Steps.to(action, START, situation.at()), member, draft);
+      return;
+    }
+    show(
+        "waiting until these pods have stopped: "
+            + left.stream().map(PodState::member).sorted().collect(Collectors.joining(", ")),
+        draft);
+    left.stream()
+        .filter(pod -> !pod.terminating())
+        .findFirst()
+        .ifPresent(pod -> delete(action, pod, draft));
+  }
+
+  private static void start(
+      Situation situation, CurrentAction action, MemberView member, Draft draft) {
+    show("waiting until " + member.name() + " leads the restored cluster", draft);
+    draft.current(action);
+    Optional<MemberAnswer> answer =
+        RecoverQuorum.alone(situation, member)
+            .filter(found -> found.clusterId() != situation.clusterId());
     if (answer.isPresent()) {
       draft.latch(answer.get().clusterId());
       draft.memory().clusterToken(member.spec().clusterToken());
       draft.memory().revisionFloor(answer.get().revision());
-      draft.phase(member.name(), Phase.VOTING);
-      draft.event(EventReason.RESTORED, member.name(), member.name() + " leads at revision " + answer.get().revision());
-      warnOfUncertainTime(member, draft);
-      draft.current(Steps.about(action, member.name(), DISCARD, situation.at()));
+      draft.phase(member.name(), KvorumMemberStatus.Phase.VOTING);
+      draft.event(
+          EventReason.RESTORED,
+          member.name(),
+          member.name() + " leads at revision " + answer.get().revision());
+      draft.current(Steps.to(action, DISCARD, situation.at()));
+    } else if (MemberProgress.stalledFor(situation, member, action.stepSince())
+            .compareTo(START_PATIENCE)
+        > 0) {
+      undo(
+          situation,
+          action,
+          member.name()
+              + " did not serve the restored data in time: "
+              + MemberDiagnosis.of(situation, member),
+          draft);
+    } else if (member.pod().isEmpty()) {
+      issue(action, startPod(member, Optional.empty()), draft);
     }
   }
 
+  /** Emits an Event if the pod's restore to a time may be incomplete. */
   public static void warnOfUncertainTime(MemberView restored, Draft draft) {
-    restored.pod().map(PodState::restoreWarning).filter(warning -> !warning.isEmpty())
-        .ifPresent(warning -> draft.event(EventReason.RESTORE_TIME_UNCERTAIN, restored.name(), warning));
+    restored
+        .pod()
+        .map(PodState::restoreWarning)
+        .filter(warning -> !warning.isEmpty())
+        .ifPresent(
+            warning -> draft.event(EventReason.RESTORE_TIME_UNCERTAIN, restored.name(), warning));
   }
 
-  private static Action.StartPod start(MemberView member, Optional<SeedRestore> restore) {
-    // As of an existing cluster: without the restored data it must not begin an empty one.
+  /** In this mode, a member without the restored data does not begin an empty cluster. */
+  private static Action.StartPod startPod(MemberView member, Optional<SeedRestore> restore) {
     return new Action.StartPod(
-        member.name(), List.of(member.name() + "=" + member.spec().peerURL()), member.spec().clusterToken(), StartMode.EXISTING, restore);
+        member.name(),
+        List.of(member.name() + "=" + member.spec().peerURL()),
+        member.spec().clusterToken(),
+        StartMode.EXISTING,
+        restore);
   }
 
-  private void discard(Situation situation, CurrentAction action, Draft draft) {
+  private static void discard(
+      Situation situation, CurrentAction action, Optional<KvorumOperation> operation, Draft draft) {
+    show("deleting the old members", draft);
     String kept = ActionParameters.of(action, Restore.class).keptMember();
-    draft.current(action);
-    Optional<MemberView> other = situation.members().stream().filter(member -> !member.name().equals(action.member())).findFirst();
-    if (other.isPresent()) {
-      draft.phase(other.get().name(), Phase.REMOVING);
-      draft.current(Steps.issue(action));
-      draft.act(new Action.ReleaseMember(other.get().name(), other.get().name().equals(kept) || other.get().mayHoldOtherData()));
+    MemberView other =
+        situation.members().stream()
+            .filter(member -> !member.name().equals(action.member()))
+            .findFirst()
+            .orElse(null);
+    if (other != null) {
+      draft.phase(other.name(), KvorumMemberStatus.Phase.REMOVING);
+      issue(
+          action,
+          new Action.ReleaseMember(
+              other.name(), other.name().equals(kept) || other.mayHoldOtherData()),
+          draft);
       return;
     }
     draft.memory().recovered(action.operation());
     draft.memory().quorumLostSince("");
-    operation(situation, action).ifPresent(operation -> Aftermath.begin(situation, operation, draft,
-        "restored from KvorumBackup " + operation.getSpec().restoreInPlace().backupRef() + " as " + action.member()
-            + (kept.isEmpty() ? "" : ", the volume of " + kept + " is kept")));
+    operation.ifPresent(
+        done ->
+            Aftermath.begin(
+                situation,
+                done,
+                draft,
+                "restored from KvorumBackup "
+                    + done.getSpec().restoreInPlace().backupRef()
+                    + " as "
+                    + action.member()
+                    + (kept.isEmpty() ? "" : ", the volume of " + kept + " is kept")));
     draft.succeeded();
   }
 
-  /** The new member goes; the others start again by themselves, since nothing of theirs was touched. */
-  private void undo(Situation situation, CurrentAction written, Draft draft, String why) {
-    CurrentAction action = CurrentActionBuilder.builder(written).step(UNDO).reason(cut(why)).build();
+  private static CurrentAction undoing(Situation situation, CurrentAction action, String why) {
+    return action.step().equals(UNDO)
+        ? action
+        : CurrentActionBuilder.builder(Steps.to(action, UNDO, situation.at()))
+            .reason(Text.bytes(why, 256))
+            .build();
+  }
+
+  /**
+   * Fails the operation at once, and deletes the new member. The rules for a lost quorum then start
+   * the old ones.
+   */
+  private static void undo(Situation situation, CurrentAction failed, String why, Draft draft) {
+    CurrentAction action = undoing(situation, failed, why);
+    show("it is undone, because " + action.reason(), draft);
     draft.current(action);
-    Optional<MemberView> member = situation.member(action.member());
-    Optional<PodState> pod = member.flatMap(MemberView::pod);
-    if (pod.isPresent()) {
-      if (!pod.get().terminating()) {
-        draft.current(Steps.issue(action));
-        draft.act(new Action.DeletePod(action.member(), pod.get().uid(), "Restore"));
-      }
-    } else if (member.isPresent()) {
-      draft.phase(action.member(), Phase.REMOVING);
-      draft.current(Steps.issue(action));
-      draft.act(new Action.ReleaseMember(action.member(), false));
-    } else {
-      operation(situation, action).ifPresent(operation -> draft.operation(operation, KvorumOperationStatus.Phase.FAILED, UNDO, why));
+    situation
+        .operationOf(action)
+        .filter(operation -> operation.getSpec().restoreInPlace() != null)
+        .ifPresent(
+            operation ->
+                draft.operation(
+                    operation, Phase.FAILED, UNDO, why + "; the cluster keeps its data"));
+    MemberView member = situation.member(action.member()).orElse(null);
+    if (member == null) {
       draft.failed();
+    } else if (member
+        .pod()
+        .filter(pod -> !pod.terminating() || !member.unreachable())
+        .isPresent()) {
+      delete(action, member.pod().get(), draft);
+    } else {
+      draft.phase(member.name(), KvorumMemberStatus.Phase.REMOVING);
+      issue(action, new Action.ReleaseMember(member.name(), false), draft);
     }
   }
 
-  private static String cut(String why) {
-    return why.length() <= 256 ? why : why.substring(0, 256);
+  private static void delete(CurrentAction action, PodState pod, Draft draft) {
+    if (!pod.terminating()) {
+      issue(action, new Action.DeletePod(pod.member(), pod.uid(), "Restore"), draft);
+    }
   }
 
-  private static Optional<KvorumOperation> operation(Situation situation, CurrentAction action) {
-    return situation.observation().operations().stream()
-        .filter(operation -> operation.getMetadata().getName().equals(action.operation()) && operation.getSpec().restoreInPlace() != null).findFirst();
+  private static void issue(CurrentAction action, Action next, Draft draft) {
+    draft.current(Steps.issue(action));
+    draft.act(next);
+  }
+
+  private static void show(String doing, Draft draft) {
+    draft.progress(Reason.RESTORING, "restore: " + doing);
   }
 }

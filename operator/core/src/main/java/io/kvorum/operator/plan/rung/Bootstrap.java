@@ -31,7 +31,8 @@ import java.util.Optional;
  *   <li>Its ordinal is given out and written; then its object and claim are made, then its pod starts as a new cluster.
  *   <li>With a claim that a cluster of this name has left, it is the member of that claim, and is forced into a cluster of its own. It is restarted later without the
  *       force, as of an old template.
- *   <li>With a recovery or an etcd snapshot, its data directory is made from that before it starts; what cannot be read of it is corrected by the user.
+ *   <li>With a recovery or an etcd snapshot, a pod first makes its data directory from that, and is then replaced by the member's own, which holds no
+ *       PVC or credentials of the backup; what cannot be read of it is corrected by the user.
  *   <li>When it answers as its own leader, its cluster id is latched. From then on nobody ever starts as a new cluster again.
  *   <li>A seed that lost its volume before that never belonged to anything: it goes, and another ordinal begins. One that the user deleted is
  *       replaced later,
@@ -41,6 +42,9 @@ import java.util.Optional;
 public final class Bootstrap implements Rung {
   private static final Duration BOUND = Duration.ofHours(24);
   private static final Duration STUCK = Duration.ofMinutes(5);
+
+  /** The step after the seed's volume was filled from a backup. */
+  private static final String START = "Start";
 
   @Override
   public boolean decide(Situation situation, Draft draft) {
@@ -131,7 +135,7 @@ public final class Bootstrap implements Rung {
   }
 
   private static void create(Situation situation, CurrentAction action, Draft draft) {
-    if (action.step().equals("Discard")) {
+    if (action.step().equals("Discard") || action.step().equals(START)) {
       // The object is gone for good, and so is its ordinal.
       draft.ended();
       return;
@@ -173,7 +177,15 @@ public final class Bootstrap implements Rung {
           seed.name(), List.of(seed.name() + "=" + seed.spec().peerURL()), seed.spec().clusterToken(),
           // Without the restored data it must not begin an empty cluster.
           source(situation).isPresent() ? StartMode.EXISTING : left(situation).isPresent() ? StartMode.FORCE_NEW_CLUSTER : StartMode.NEW,
-          source(situation).flatMap(Places.Found::restore)));
+          source(situation).flatMap(Places.Found::restore).filter(_ -> !action.step().equals(START))));
+    } else if (seed.pod().get().restored()) {
+      if (!action.step().equals(START)) {
+        RestoreInPlace.warnOfUncertainTime(seed, draft);
+        draft.current(Steps.to(action, START, situation.at()));
+      }
+      if (!seed.pod().get().terminating()) {
+        draft.act(new Action.DeletePod(seed.name(), seed.pod().get().uid(), "Restore"));
+      }
     } else if ((left(situation).isPresent() ? stuck(situation, seed.pod().get()) : situation.updatedByRestart(seed)) && !seed.podReady() && !seed.pod().get().terminating()) {
       // What keeps it from running may be what the user has corrected since.
       draft.current(Steps.issue(action));

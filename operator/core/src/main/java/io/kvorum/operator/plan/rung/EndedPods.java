@@ -30,7 +30,7 @@ public final class EndedPods implements Rung {
   static boolean delete(Situation situation, Draft draft) {
     Optional<PodState> found =
         situation.observation().pods().stream()
-            .filter(pod -> pod.ended() && !pod.terminating())
+            .filter(pod -> pod.ended() && !pod.restored() && !pod.terminating())
             .filter(pod -> mayStop(situation, pod))
             .findFirst();
     if (found.isEmpty()) {

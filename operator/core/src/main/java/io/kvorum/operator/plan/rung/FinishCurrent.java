@@ -1,7 +1,6 @@
 package io.kvorum.operator.plan.rung;
 
 import io.kvorum.operator.crd.CurrentAction;
-import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Plan.Reason;
@@ -17,7 +16,6 @@ import io.kvorum.operator.plan.procedure.RestartMember;
 import io.kvorum.operator.plan.procedure.RestoreInPlace;
 import io.kvorum.operator.plan.procedure.TransferLeader;
 import io.kvorum.operator.plan.task.Tasks;
-import java.util.Optional;
 
 /** Rung 6: what has begun is finished before anything else begins, unless {@link Preemption} ends it. While it waits, work that disturbs nobody may use the pass. */
 public final class FinishCurrent implements Rung {
@@ -29,14 +27,12 @@ public final class FinishCurrent implements Rung {
       return false;
     }
     CurrentAction action = situation.currentAction().get();
-    Optional<KvorumOperation> requested = situation.operationOf(action);
-    if (requested.isEmpty() && !action.operation().isEmpty() && hasDoneNothing(action)) {
+    if (!action.operation().isEmpty() && situation.operationOf(action).isEmpty() && hasDoneNothing(action)) {
       // The operation was withdrawn while it still showed as pending.
       draft.ended();
       return true;
     }
-    // A crash after the procedure was written and before its operation was.
-    requested.filter(operation -> operation.known().phase() == Phase.PENDING).ifPresent(operation -> draft.operation(operation, Phase.RUNNING, Tasks.BEGUN, ""));
+    markRunning(situation, action, draft);
     if (Preemption.decide(situation, action, draft)) {
       return true;
     }
@@ -52,6 +48,12 @@ public final class FinishCurrent implements Rung {
       upkeep.act(situation, draft, action.member());
     }
     return true;
+  }
+
+  /** The operator may have crashed after it wrote the procedure, and before it wrote its operation. */
+  static void markRunning(Situation situation, CurrentAction action, Draft draft) {
+    situation.operationOf(action).filter(operation -> operation.known().phase() == Phase.PENDING)
+        .ifPresent(operation -> draft.operation(operation, Phase.RUNNING, Tasks.BEGUN, ""));
   }
 
   private static boolean hasDoneNothing(CurrentAction action) {

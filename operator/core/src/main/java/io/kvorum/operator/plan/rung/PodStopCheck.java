@@ -57,7 +57,7 @@ public final class PodStopCheck {
     Optional<CurrentAction> procedure = plan.currentAction();
     boolean stopsAll =
         procedure
-            .filter(one -> one.type() == Type.RECOVER_QUORUM || one.type() == Type.RESTORE_IN_PLACE)
+            .filter(one -> one.type() == Type.RECOVER_QUORUM)
             .filter(one -> one.member().isEmpty())
             .isPresent();
     Action action = plan.action().orElse(null);

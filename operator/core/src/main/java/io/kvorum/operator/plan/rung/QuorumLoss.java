@@ -7,6 +7,7 @@ import io.kvorum.operator.crd.KvorumMemberStatus.Phase;
 import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.desired.AdvisedCommand;
 import io.kvorum.operator.event.EventReason;
+import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.BackupFacts;
 import io.kvorum.operator.plan.Draft;
@@ -17,6 +18,7 @@ import io.kvorum.operator.plan.RestartOrder;
 import io.kvorum.operator.plan.RevisionTrials;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.VolumeGrowth;
+import io.kvorum.operator.plan.procedure.RestoreInPlace;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -46,7 +48,9 @@ public final class QuorumLoss implements Rung {
   public boolean decide(Situation situation, Draft draft) {
     if (situation.recovering()) {
       CurrentAction recovery = situation.currentAction().orElseThrow();
+      FinishCurrent.markRunning(situation, recovery, draft);
       FinishCurrent.procedure(recovery.type()).advance(situation, recovery, draft);
+      draft.current().filter(action -> RestoreInPlace.isPreparing(action) && !draft.acts()).ifPresent(restore -> keepServing(situation, restore.member(), draft));
       return true;
     }
     if (situation.clusterId() == 0 || situation.hibernating()) {
@@ -81,12 +85,27 @@ public final class QuorumLoss implements Rung {
     if (missing.isPresent() && situation.voterCount() == 1 && VolumeGrowth.staysDetached(situation, missing.get())) {
       draft.progress(Reason.RESIZING_VOLUMES, VolumeGrowth.describeWait(missing.get()));
     } else if (missing.isPresent()) {
-      draft.act(new Action.StartPod(
-          missing.get().name(), missing.get().spec().initialPeers(), missing.get().spec().clusterToken(), StartMode.EXISTING));
+      start(missing.get(), draft);
     } else if (wrong.isPresent()) {
       draft.act(new Action.DeletePod(wrong.get().name(), wrong.get().pod().orElseThrow().uid(), "TemplateChanged"));
     }
     return true;
+  }
+
+  private static void start(MemberView member, Draft draft) {
+    draft.act(new Action.StartPod(member.name(), member.spec().initialPeers(), member.spec().clusterToken(), StartMode.EXISTING));
+  }
+
+  /** Looks after the old members while a restore fills the new one's PVC, unless its pod needs the room of theirs. */
+  private static void keepServing(Situation situation, String newMember, Draft draft) {
+    if (situation.member(newMember).flatMap(MemberView::pod).filter(PodState::unschedulable).isPresent()) {
+      return;
+    }
+    if (situation.quorumAvailable()) {
+      new Upkeep().act(situation, draft, newMember);
+    } else {
+      missingPod(situation).filter(member -> !member.name().equals(newMember)).ifPresent(member -> start(member, draft));
+    }
   }
 
   /** Emits an Event when a loss begins and when it becomes permanent, also for a paused cluster. */

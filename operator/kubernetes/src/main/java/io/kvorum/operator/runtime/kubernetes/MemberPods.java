@@ -65,6 +65,9 @@ final class MemberPods {
     }
     applier.applyNow(base.configMap(cluster, member, beginning(action)));
     Pod pod = pod(cluster, members, member, action, defaults, mayServe);
+    if (action.restore().isPresent() && !cluster.known().clusterID().isEmpty()) {
+      RestoreMounts.check(client, pod);
+    }
     PodPlacement placement = new PodPlacement(cluster, members, reader.nodes());
     // If a policy forbids the steering, a member that has lost its pod for a move must still start.
     Predicate<Pod> admitted = steered -> Preflight.rejection(client, steered, List.of()).isEmpty();

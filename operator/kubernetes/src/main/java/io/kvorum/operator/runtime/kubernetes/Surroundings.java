@@ -161,6 +161,11 @@ final class Surroundings {
   }
 
   static Waiting waiting(Pod pod, ContainerStatus container) {
+    // Only the pod that fills a volume has this policy.
+    boolean exited = container != null && container.getState() != null && container.getState().getTerminated() != null;
+    if (exited && Objects.equals(container.getState().getTerminated().getExitCode(), 0) && "OnFailure".equals(pod.getSpec().getRestartPolicy())) {
+      return new Waiting(PodState.RESTORED, "");
+    }
     Optional<Waiting> restore = restoreFailure(pod);
     if (restore.isPresent()) {
       return restore.get();
@@ -199,12 +204,16 @@ final class Surroundings {
     if (pod.getStatus() == null) {
       return Optional.empty();
     }
-    return pod.getStatus().getInitContainerStatuses().stream()
-        .filter(one -> one.getName().equals(MemberPod.RESTORE_CONTAINER))
-        .flatMap(one -> Stream.of(one.getState(), one.getLastState()))
+    ContainerStatus restore = pod.getStatus().getInitContainerStatuses().stream().filter(one -> one.getName().equals(MemberPod.RESTORE_CONTAINER)).findFirst().orElse(null);
+    if (restore == null) {
+      return Optional.empty();
+    }
+    return Stream.of(restore.getState(), restore.getLastState())
         .filter(state -> state != null && state.getTerminated() != null && !Objects.equals(state.getTerminated().getExitCode(), 0))
         .findFirst()
-        .map(state -> new Waiting("RestoreFailed", why(state.getTerminated())));
+        .map(state -> new Waiting(PodState.RESTORE_FAILED, why(state.getTerminated())))
+        .or(() -> Optional.ofNullable(restore.getState()).map(ContainerState::getWaiting).filter(waiting -> waiting.getReason() != null)
+            .map(waiting -> explained(waiting.getReason(), waiting.getMessage())));
   }
 
   private static String why(ContainerStateTerminated ended) {

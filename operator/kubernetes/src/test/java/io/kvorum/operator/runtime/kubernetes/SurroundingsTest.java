@@ -2,6 +2,7 @@ package io.kvorum.operator.runtime.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.fabric8.kubernetes.api.model.ContainerState;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.utils.Serialization;
@@ -42,6 +43,22 @@ class SurroundingsTest {
   void aMemberThatIsBeingRestoredWaitsForThat() {
     assertThat(reason("state: {running: {startedAt: t}}")).isEqualTo("PodInitializing");
     assertThat(reason("state: {terminated: {exitCode: 0}}")).isEqualTo("PodInitializing");
+  }
+
+  @Test
+  void aRestoreThatCannotStartSaysWhy() {
+    assertThat(reason("state: {waiting: {reason: CreateContainerConfigError, message: no Secret}}")).isEqualTo("CreateContainerConfigError: no Secret");
+  }
+
+  @Test
+  void onlyThePodOfARestoreCompletesAsRestored() {
+    Pod pod = restoring("state: {terminated: {exitCode: 0}}, lastState: {terminated: {exitCode: 1}}");
+    pod.getSpec().setRestartPolicy("OnFailure");
+    assertThat(Surroundings.pod(pod).restored()).isFalse();
+    pod.getStatus().getContainerStatuses().getFirst().setState(Serialization.unmarshal("terminated: {exitCode: 0}", ContainerState.class));
+    assertThat(Surroundings.pod(pod).restored()).isTrue();
+    pod.getSpec().setRestartPolicy("Always");
+    assertThat(Surroundings.pod(pod).restored()).isFalse();
   }
 
   @Test
