@@ -118,6 +118,8 @@ var scenarios = []scenario{
 		shows: "After its namespace was deleted, a new cluster starts from the stored backups."},
 	{name: "restore-in-place", nodes: 1, run: restoreInPlace, needs: "destroyed",
 		shows: "kubectl kvorum restore works."},
+	{name: "failed-restores", nodes: 3, run: failedRestores, needs: "install-operator", alone: true,
+		shows: "Restores that fail, expire or are withdrawn disturb no writer. One that succeeds while a node is down stops writes for less than a minute."},
 	{name: "final-backup", nodes: 1, run: finalBackup, needs: "destroyed", removes: "destroyed",
 		shows: "A deleted cluster leaves a verified backup."},
 	{name: "backup-applied-again", nodes: 1, run: backupAppliedAgain, needs: "install-operator",

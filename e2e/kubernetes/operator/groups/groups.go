@@ -133,6 +133,9 @@ func All() []Group {
 		{"gitops", 1, 15 * time.Minute, [][][]string{
 			{{"gitops"}},
 		}},
+		{"failed-restores", 3, 420 * time.Second, [][][]string{
+			{{"install-operator", "failed-restores"}},
+		}},
 		{"native", 1, 20 * time.Minute, [][][]string{
 			{{"install", "native", "certificates", "inject", "discovery"}},
 		}},
