@@ -12,6 +12,7 @@ import io.kvorum.operator.crd.KvorumOperationStatus;
 import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.observe.Observation.NodeState;
 import io.kvorum.operator.plan.Steps;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.BeforeEach;
@@ -135,6 +136,21 @@ class RestoreInPlaceTest {
             KvorumBackupStatusBuilder.builder().phase(KvorumBackupStatus.Phase.VERIFYING).build());
     await(() -> restore().phase() == Phase.SUCCEEDED);
     assertThat(world.backups).doesNotContainKey(last);
+  }
+
+  @Test
+  void itsStatusNamesEachStepAndWhatItWaitsFor() {
+    Map<String, String> shown = new LinkedHashMap<>();
+    await(
+        () -> {
+          shown.put(restore().step(), restore().message());
+          return restore().phase().isFinal();
+        });
+    assertThat(shown.keySet())
+        .containsExactly("Create", "Fill", "Backup", "Stop", "Start", "Discard", "Grow", "");
+    assertThat(shown.get("Backup")).contains("KvorumBackup c-before-restore-");
+    assertThat(shown.get("Stop")).contains("waiting until these pods have stopped");
+    assertThat(shown.get("Grow")).contains("waits for its backup");
   }
 
   @Test

@@ -61,7 +61,13 @@ public final class Aftermath {
         }
         yield grown;
       }
-      case UNDER_WAY -> false;
+      case UNDER_WAY -> {
+        String message = status.reached() + "; waits for its backup: " + progress.message();
+        if (!message.equals(status.message())) {
+          draft.operation(operation, Phase.RUNNING, GROW, message, status.reached());
+        }
+        yield false;
+      }
       case VERIFIED, FAILED, STALLED -> {
         draft.operation(operation, Phase.SUCCEEDED, "", status.reached() + "; " + progress.message());
         yield true;

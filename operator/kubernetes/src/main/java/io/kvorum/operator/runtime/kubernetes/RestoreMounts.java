@@ -51,6 +51,6 @@ final class RestoreMounts {
     return volume.getSecret().getItems().stream()
         .filter(item -> secret == null || !secret.getData().containsKey(item.getKey()))
         .findFirst()
-        .map(item -> "the key " + item.getKey() + " of the Secret " + name);
+        .map(item -> "the Secret " + name + " with data." + item.getKey());
   }
 }
