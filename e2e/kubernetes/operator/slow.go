@@ -82,6 +82,7 @@ func (d deployed) awaitMessage(condition, text string) error {
 }
 
 // outlastsTheLimit expects a member to show the activity, and to get ready in the same container after more than slowLimit.
+// A restore completes in a pod of its own, and the member then gets another.
 func (d deployed) outlastsTheLimit(member, activity string) error {
 	if err := d.awaitMessage("Advancing", member+": "+activity); err != nil {
 		return err
@@ -96,7 +97,14 @@ func (d deployed) outlastsTheLimit(member, activity string) error {
 	if err != nil || !found {
 		return fmt.Errorf("kubectl kvorum status shows no progress: %q, %v", out, err)
 	}
-	if err := d.tool("kubectl", "-n", d.namespace, "wait", "--for=condition=Ready", "--timeout=3m", "pod/"+member); err != nil {
+	err = await("the pod of "+member+" is ready", 3*time.Minute, func() error {
+		pods, err := d.pods()
+		if status, _ := pods[member].condition("Ready"); err != nil || status != "True" {
+			return fmt.Errorf("Ready is %q: %v", status, err)
+		}
+		return nil
+	})
+	if err != nil {
 		return err
 	}
 	took := time.Since(begin).Round(time.Second)
@@ -108,7 +116,7 @@ func (d deployed) outlastsTheLimit(member, activity string) error {
 		return err
 	}
 	after, err := d.uids()
-	if err != nil || after[member] != before[member] {
+	if replaced := after[member] != before[member]; err != nil || replaced != (activity == "Restoring") {
 		return fmt.Errorf("the pod of %s is %q, and was %q: %v", member, after[member], before[member], err)
 	}
 	return nil

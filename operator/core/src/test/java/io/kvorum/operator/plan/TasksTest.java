@@ -43,7 +43,7 @@ class TasksTest {
   private static final int DEADLINE_SECONDS = 20;
   private static final List<String> SOURCE = List.of("https://etcd.example:2379");
 
-  private enum Blocker {
+  enum Blocker {
     NOTHING,
     PAUSE,
     HIBERNATION,
