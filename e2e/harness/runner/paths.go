@@ -41,9 +41,10 @@ func requiredRows() []row {
 func furtherRows() []row {
 	return []row{
 		// The main promises.
-		{storeCode + "e2e/harness/ e2e/go. e2e/cluster e2e/with-cluster.sh", "differential-3 clientv3 etcdctl"},
+		{storeCode + "e2e/harness/ e2e/go. e2e/cluster e2e/with-cluster.sh", "differential-3"},
 		{storeCode, "upgrade-from-" + lastRelease},
 		{operatorCode + "README.md images/ e2e/kubernetes/", "real-node"},
+		{storeCode + "e2e/harness/ e2e/go. e2e/cluster e2e/with-cluster.sh", "clientv3 etcdctl"},
 		{storageCode + memberCode, "histories"},
 		{"store/tools/src/main/*/undo/ store/tools/src/main/*/HistoryReplay store/client/src/main/*/Kubernetes store/client/src/main/*/Object", "k8s-undo"},
 		{"pom.xml .mvn/ store/*pom.xml store/native/ store/*/main/resources/META-INF/ store/*/main/resources/application.", "native-analysis"},
@@ -67,7 +68,7 @@ func furtherRows() []row {
 		{"e2e/reliability/faults/", "faults"},
 		{"e2e/reliability/histories/", "histories histories-mistakes histories-snapshots planted-bugs"},
 		{"e2e/reliability/hostile/", "hostile"},
-		{"e2e/reliability/roll/", "upgrade"},
+		{"e2e/reliability/roll/", "upgrade early-upgrades"},
 		{"e2e/reliability/soak/", "soak"},
 		{"e2e/reliability/space/", "space"},
 		{"e2e/reliability/tenants/", "tenants"},
@@ -90,9 +91,9 @@ func furtherRows() []row {
 		{"store/agent/src/main/ e2e/kubernetes/app/", "agent through-agent pod-dns operator-sidecar operator-sidecar-harmless operator-sidecar-repair operator-rollouts-4 tenants"},
 		{"store/bbolt/src/main/ store/migration/src/main/ store/*/main/*Conversion", "migration conversion mixed-conversions startup-all"},
 		{"store/*/main/*Standby store/*/main/*/standby/ store/*/main/*/mirror/", "standby disasters mixed-standbys mixed"},
-		{"store/repository/ store/*/main/*/backup/", "backup disasters backup-timer upgrade soak"},
+		{"store/repository/ store/*/main/*/backup/", "backup disasters backup-timer upgrade early-upgrades soak"},
 		{memberCode, "differential-1 permissions observe etcd-tests histories-mistakes mixed planted-bugs flood space tenants"},
-		{storageCode, "differential-1 faults histories-mistakes space soak upgrade"},
+		{storageCode, "differential-1 faults histories-mistakes space soak upgrade early-upgrades"},
 		{"discovery/ store/client/", "discovery java-examples tenants"},
 		{"crds/ examples/ integrations/ docs/java.md", "java-examples"},
 		{"store/native/", "native-planted"},
