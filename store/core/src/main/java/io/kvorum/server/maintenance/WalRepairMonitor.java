@@ -124,7 +124,8 @@ public final class WalRepairMonitor {
           "no peer has supplied entry "
               + status.missingIndex()
               + ", so this member cannot apply it or lead. Start the other members, and upgrade"
-              + " those that are older than 0.5.0");
+              + " those that are older than 0.5.0. If none has it, put a WAL directory with it"
+              + " back, or accept the loss with --force-new-cluster (docs/troubleshooting.md)");
     }
     if (!status.missingCommit().equals(EntryId.NONE)) {
       return Optional.of(missing(status.missingCommit()));
@@ -140,9 +141,10 @@ public final class WalRepairMonitor {
   }
 
   private String missing(EntryId commit) {
-    return ("this member lacks the committed entries %d to %d. Start all voters. If none has them,"
-            + " put a newer WAL directory back on one, or accept their loss with"
-            + " --force-new-cluster (docs/troubleshooting.md). This member's WAL is in %s")
+    return ("this member lacks the committed entries %d to %d. Start all members, also learners and"
+                + " those added lately. If none has them, put a newer WAL directory back, or accept"
+                + " the loss with --force-new-cluster (docs/troubleshooting.md). This member's WAL"
+                + " is in %s")
         .formatted(
             Math.min(log.lastIndex() + 1, commit.index()),
             commit.index(),

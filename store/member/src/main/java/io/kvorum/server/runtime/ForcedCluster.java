@@ -13,6 +13,7 @@ import io.kvorum.server.cluster.MemberIds;
 import io.kvorum.server.cluster.Members;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.logging.Log;
+import io.kvorum.server.maintenance.RepairLog;
 import io.kvorum.server.peer.GrpcPeerDirectory;
 import io.kvorum.server.runtime.directory.DataDirectory;
 import io.kvorum.server.runtime.directory.FirstStart;
@@ -106,7 +107,9 @@ final class ForcedCluster {
    * @return where the state machine stands then
    * @throws StartException when the member was removed from its cluster
    */
-  static SnapshotMeta force(DataDirectory directory, long memberId, Machine machine, Members members, SegmentedLog log, long checkpointTerm, long historyId, List<Long> usedSettings) throws IOException, StartException {
+  static SnapshotMeta force(MemberResources opened, long memberId, Machine machine, Members members, long checkpointTerm, long historyId, List<Long> usedSettings) throws IOException, StartException {
+    DataDirectory directory = opened.directory();
+    SegmentedLog log = opened.log();
     long last = log.lastIndex();
     boolean endLost = !replay(machine, members, log, directory.log());
     if (members.view().member(memberId) == null) {
@@ -120,11 +123,13 @@ final class ForcedCluster {
     long term = index <= last ? log.term(index) : checkpointTerm;
     EntryId missing = log.missingCommit();
     boolean losesWrites = endLost || log.lostTerm() != 0 || !missing.equals(EntryId.NONE);
+    long dropped = Math.max(0, Math.max(last, missing.index()) - index);
+    long keptRevision = machine.revision();
     if (losesWrites) {
       LOG.warn(
           "the forced start drops the end of the WAL, which is missing or damaged; those writes are lost, even if they were acknowledged",
-          "last-kept-index", index, "dropped-entries", Math.max(0, Math.max(last, missing.index()) - index), "more-may-be-lost", log.lostTerm() != 0 || !endLost,
-          "last-kept-revision", machine.revision());
+          "last-kept-index", index, "dropped-entries", dropped, "more-may-be-lost", log.lostTerm() != 0 || !endLost,
+          "last-kept-revision", keptRevision);
     }
     if (endLost) {
       log.reportCommit(new EntryId(last, log.term(last)));
@@ -142,6 +147,10 @@ final class ForcedCluster {
     }
     members.forceSingle(historyId);
     SnapshotMeta standing = machine.checkpoint(new SnapshotMeta(index, term, members.view().membership()));
+    if (losesWrites) {
+      String loss = "a forced start has given up all writes after revision " + keptRevision + (dropped > 0 ? ", in at least " + dropped + " entries" : ", if there were any");
+      opened.repairs().repaired(RepairLog.Part.WAL, "the WAL with a loss", loss, 0);
+    }
     log.acceptLostEntries();
     if (losesWrites) {
       log.replace(index, term);

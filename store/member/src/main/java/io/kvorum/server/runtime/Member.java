@@ -72,7 +72,6 @@ final class Member implements AutoCloseable {
     // Many threads share it, and the ids that they draw must differ between members and starts.
     Random random = new Random();
     progress = new DutyProgress(directory.member().resolve("duties"), directory.guard());
-    walRepair = new WalRepairMonitor(log, WalDamage.STATE_COPY, opened.repairs());
     SimpleTokens simple =
         new SimpleTokens(
             opened.ledger(),
@@ -82,6 +81,8 @@ final class Member implements AutoCloseable {
             log.last().index());
     Tokens tokens = tokens(config, simple);
     consensus = new Consensus(current, genesis, network, opened, simple, random);
+    // Not earlier, because the damage that a forced start gives up must not count as repaired.
+    walRepair = new WalRepairMonitor(log, WalDamage.STATE_COPY, opened.repairs());
     MemberContext context = consensus.context;
     PeerTransport transport = consensus.transport;
     slowLeader = new SlowLeaderMonitor(consensus.node, transport, opened.disk().recentFsyncs);

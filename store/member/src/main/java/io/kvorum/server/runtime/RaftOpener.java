@@ -85,11 +85,10 @@ record RaftOpener(
       var history = HistoryId.forNewHistory(new SecureRandom());
       SnapshotMeta alone =
           ForcedCluster.force(
-              opened.directory(),
+              opened,
               genesis.memberId(),
               replica.machine(),
               members,
-              log,
               checkpointTerm,
               history,
               guard.usedSettings());

@@ -54,7 +54,8 @@ public final class DirectoryCheck {
   private static final String OLDER_WAL =
       ". The WAL was rolled back, or copied while the member was running. Put the current WAL back."
           + " If it is lost, replace this member while the others have a quorum. Without one, start"
-          + " once with --force-new-cluster, which drops the missing entries";
+          + " once with --force-new-cluster, which drops the missing entries. It does nothing with"
+          + " a token that was used before";
 
   private final DataDirectory directory;
   private final WalIdentity identity;

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
+import io.kvorum.files.WriteGuard;
 import io.kvorum.mvcc.segment.ReadOnlyRevisionLog;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
@@ -15,6 +16,7 @@ import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.raft.log.ReadOnlyLog;
 import io.kvorum.server.base.Await;
 import io.kvorum.server.base.FileTrees;
+import io.kvorum.server.maintenance.RepairLog;
 import io.kvorum.server.runtime.LoneMember;
 import io.kvorum.server.runtime.MemberFlags;
 import io.kvorum.server.runtime.Server;
@@ -354,8 +356,13 @@ final class VolumeSnapshotsTest {
     assertThatThrownBy(() -> range(survivor, seen)).hasMessageContaining("has been compacted");
     assertThat(home.resolve("wal" + survivor + "/set-aside")).isNotEmptyDirectory();
 
-    // The loss is accepted once.
+    // The loss is accepted once, and reported as such.
     stop(survivor);
+    Path repairs = home.resolve("data" + survivor + "/member/repairs");
+    assertThat(
+            RepairLog.open(repairs, WriteGuard.NONE, System::currentTimeMillis).report().toString())
+        .contains("has given up all writes after revision " + (seen - 1))
+        .doesNotContain("caught up");
     running.put(survivor, open(survivor, survivor, "--force-new-cluster"));
     awaitServing();
     assertThat(range(survivor, 0).getHeader().getRevision()).isEqualTo(revision);
