@@ -129,6 +129,11 @@ final class MistakeHistory {
       assertThat(isOnAnotherVolume("")).as("the last copy stays").isTrue();
       return;
     }
+    if (lastOfTwoCopiesIsBeingDeleted()) {
+      assertThat(reported("OperatorAttention", "recover")).as("the status asks for it").isTrue();
+      assertThat(isOnAnotherVolume("")).as("the last copy stays").isTrue();
+      return;
+    }
     history.note("the user corrects the mistakes");
     made.reversed().forEach(one -> one.correction().run());
     if (drainsWithoutBudget()) {
@@ -144,6 +149,13 @@ final class MistakeHistory {
     return work == PlannedWork.QUORUM_RECOVERY
         && !world.store.quorum()
         && world.claims.values().stream().allMatch(claim -> claim.lost || claim.terminating);
+  }
+
+  /** One of two voters is destroyed, and only its pod keeps the volume of the other. */
+  private boolean lastOfTwoCopiesIsBeingDeleted() {
+    return mistakes.containsAll(List.of(Mistake.ALL_PVCS_DELETED, Mistake.DELETED_POD))
+        && world.store.voters() == 2
+        && !world.store.quorum();
   }
 
   /** A growing cluster briefly has two voters. Raft cannot replace either without a recovery. */
