@@ -130,7 +130,9 @@ final class MistakeHistory {
       return;
     }
     if (lastOfTwoCopiesIsBeingDeleted()) {
-      assertThat(reported("OperatorAttention", "recover")).as("the status asks for it").isTrue();
+      assertThat(reported("OperatorAttention", "Retain"))
+          .as("the status says how to save it")
+          .isTrue();
       assertThat(isOnAnotherVolume("")).as("the last copy stays").isTrue();
       return;
     }

@@ -142,9 +142,9 @@ public final class WalRepairMonitor {
 
   private String missing(EntryId commit) {
     return ("this member lacks the committed entries %d to %d. Start all members, also learners and"
-                + " those added lately. If none has them, put a newer WAL directory back, or accept"
-                + " the loss with --force-new-cluster (docs/troubleshooting.md). This member's WAL"
-                + " is in %s")
+            + " those added lately. If none has them, put a newer WAL directory back, or accept"
+            + " the loss with --force-new-cluster (docs/troubleshooting.md). This member's WAL"
+            + " is in %s")
         .formatted(
             Math.min(log.lastIndex() + 1, commit.index()),
             commit.index(),
