@@ -186,7 +186,11 @@ final class BackupRun {
 
   private void running() {
     if (status.job().isEmpty()) {
-      if (pass.rested()) {
+      Optional<KvorumBackup> writer = JobScope.writerOfSamePvc(seen).filter(_ -> !status.retryAfter().isEmpty());
+      if (writer.isPresent()) {
+        status.message("waiting: KvorumBackup " + writer.get().getMetadata().getName() + " is writing to the same PVC");
+        pass.requeue = Pass.WATCHING;
+      } else if (pass.rested()) {
         take();
       }
       return;

@@ -6,6 +6,8 @@ import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec.Type;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.desired.BackupJob.Kind;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +20,9 @@ public final class JobScope {
   public static final String KEEP_DEPENDENTS = Api.GROUP + "/keep-dependents";
 
   private static final int LISTED_DELTAS_MAX = 200;
+
+  /** A pause that ends sooner may end before that backup's reconcile sees this Job. */
+  private static final Duration RETRY_MARGIN = Duration.ofSeconds(5);
 
   private JobScope() {}
 
@@ -80,15 +85,30 @@ public final class JobScope {
     };
   }
 
-  /** The grace period protects the files that another backup has written or relies on. */
+  /**
+   * The grace period protects the files that another backup has written or relies on. One that
+   * pauses relies on none, and {@link #writerOfSamePvc} holds back its next Job.
+   */
   private static boolean isAloneOn(String claim, BackupObservation seen) {
+    Instant soon = seen.at().plus(RETRY_MARGIN);
+    return others(claim, seen)
+        .filter(other -> other.known().phase() == Phase.RUNNING)
+        .allMatch(other -> Api.time(other.known().retryAfter()).filter(soon::isBefore).isPresent());
+  }
+
+  /** Returns the backup whose Job may delete the files of a Job that starts now. */
+  static Optional<KvorumBackup> writerOfSamePvc(BackupObservation seen) {
+    return claim(seen, seen.backup()).stream()
+        .flatMap(claim -> others(claim, seen))
+        .filter(other -> !other.known().job().isEmpty() && Turns.isRunning(other, seen.at()))
+        .findFirst();
+  }
+
+  private static Stream<KvorumBackup> others(String claim, BackupObservation seen) {
     return seen.backups().stream()
         .filter(
             other -> !other.getMetadata().getName().equals(seen.backup().getMetadata().getName()))
-        .noneMatch(
-            other ->
-                other.known().phase() == Phase.RUNNING
-                    && claim(seen, other).equals(Optional.of(claim)));
+        .filter(other -> claim(seen, other).equals(Optional.of(claim)));
   }
 
   /** The first Job is created in the reconcile that writes the destination into the status. */

@@ -105,5 +105,19 @@ class ContinuousTest {
     own.backup("second", Map.of());
     assertThat(JobScope.environment(Kind.BACKUP, own.observe("first"))).containsEntry(variable, "0");
     assertThat(JobScope.environment(Kind.BACKUP, own.observe("second"))).containsEntry(variable, "24h");
+
+    // A run that only waits for its retry does not keep the PVC full, and does not start beside the cleanup.
+    own.fail("first", "DestinationFull");
+    own.pass("first");
+    assertThat(own.backups.get("first").known().retryAfter()).isNotEmpty();
+    assertThat(JobScope.environment(Kind.BACKUP, own.observe("second"))).containsEntry(variable, "0");
+    own.later(Duration.ofSeconds(3)).pass("second");
+    assertThat(own.backups.get("second").known().job()).isNotEmpty();
+    own.later(Duration.ofSeconds(20)).pass("first");
+    assertThat(own.backups.get("first").known().job()).isEmpty();
+    own.fail("second", "DestinationFull");
+    own.pass("second");
+    own.pass("first");
+    assertThat(own.backups.get("first").known().job()).isNotEmpty();
   }
 }
