@@ -318,4 +318,9 @@ public final class Situation {
   public List<String> initialPeers() {
     return members.stream().filter(member -> member.listed().isPresent()).map(member -> member.name() + "=" + member.spec().peerURL()).toList();
   }
+
+  /** No client is sent to a member before the authentication that the cluster asks for is in force. */
+  public boolean authAsWanted() {
+    return !spec().wantsAuth() || observation().store().authEnabled().orElse(false);
+  }
 }

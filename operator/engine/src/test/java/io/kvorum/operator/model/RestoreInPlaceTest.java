@@ -12,6 +12,7 @@ import io.kvorum.operator.crd.KvorumOperationStatus;
 import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.observe.Observation.NodeState;
 import io.kvorum.operator.plan.Steps;
+import io.kvorum.operator.plan.procedure.RestoreInPlace;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
@@ -162,6 +163,32 @@ class RestoreInPlaceTest {
     assertThat(history.until(30, () -> world.store.upVoters() == 3 && world.pods.get("c-2").serves))
         .as(() -> history.tail(30))
         .isTrue();
+  }
+
+  @Test
+  void theRestoredMemberGetsClientsAsSoonAsTheRestoreCannotBeUndone() {
+    awaitRestoredMembersPod();
+    assertThat(RestoreInPlace.mayDiscard(world.cluster.known(), RESTORED)).isTrue();
+    assertThat(RestoreInPlace.mayDiscard(world.cluster.known(), "c-0")).isFalse();
+    await(() -> world.pods.get(RESTORED).serves);
+    assertThat(world.cluster.known().currentAction().step()).isEqualTo("Discard");
+    assertThat(world.members)
+        .as("no old member is deleted first")
+        .containsKeys("c-0", "c-1", "c-2");
+    assertThat(RestoreInPlace.mayDiscard(world.cluster.known(), RESTORED)).isFalse();
+  }
+
+  @Test
+  void theSameRequestIsRejectedWhileTheRestoredClusterGrows() {
+    awaitStep("Grow");
+    long restoredClusterId = world.store.clusterId;
+    history.operation(
+        Map.of("restoreInPlace", Map.of("backupRef", "b", "acknowledgeDataLoss", true)));
+    await(() -> world.operations.values().stream().allMatch(one -> one.known().phase().isFinal()));
+    assertThat(world.operations.values())
+        .extracting(one -> one.known().phase())
+        .containsExactlyInAnyOrder(Phase.SUCCEEDED, Phase.REJECTED);
+    assertThat(world.store.clusterId).isEqualTo(restoredClusterId);
   }
 
   @Test

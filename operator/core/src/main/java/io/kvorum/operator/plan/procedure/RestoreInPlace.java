@@ -7,6 +7,7 @@ import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.CurrentAction.Type;
 import io.kvorum.operator.crd.CurrentActionBuilder;
 import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.crd.KvorumMemberSpec.JoinMode;
 import io.kvorum.operator.crd.KvorumMemberStatus;
 import io.kvorum.operator.crd.KvorumOperation;
@@ -49,9 +50,10 @@ import java.util.stream.LongStream;
  *   <li>Backup: that pod is deleted, and the {@link ClosingBackup} saves the last writes.
  *   <li>Stop: the old members have served until now. Their pods are deleted. One on an unreachable
  *       node may still run, which is harmless as long as those are a minority.
- *   <li>Start: the new member starts on its data. When it leads, its cluster ID is recorded.
- *   <li>Discard: the old members and their PVCs are deleted, except for the former leader's PVC.
- *       Then the cluster grows, and {@link Aftermath} takes a backup.
+ *   <li>Start: the new member starts on its data, outside the client Service. When it leads, its
+ *       cluster ID is recorded.
+ *   <li>Discard: it gets clients. The old members and their PVCs are deleted, except for the former
+ *       leader's PVC. Then the cluster grows, and {@link Aftermath} takes a backup.
  * </ol>
  *
  * <p>Before Discard, any failure leads to Undo. That deletes the new member, and old ones that were
@@ -165,6 +167,15 @@ public final class RestoreInPlace implements Procedure {
   public static boolean isPreparing(CurrentAction action) {
     return action.type() == Type.RESTORE_IN_PLACE
         && List.of(CREATE, FILL, BACKUP).contains(action.step());
+  }
+
+  /** Whether an undo would delete this member, which must therefore get no clients. */
+  public static boolean mayDiscard(KvorumClusterStatus status, String member) {
+    CurrentAction action = status.currentAction();
+    return action != null
+        && action.type() == Type.RESTORE_IN_PLACE
+        && action.member().equals(member)
+        && !action.step().equals(DISCARD);
   }
 
   private static String newName(Situation situation, Draft draft) {
@@ -509,6 +520,15 @@ public final class RestoreInPlace implements Procedure {
   private static void discard(
       Situation situation, CurrentAction action, Optional<KvorumOperation> operation, Draft draft) {
     show("deleting the old members", draft);
+    boolean awaitsClients =
+        situation
+            .member(action.member())
+            .filter(member -> member.podReady() && !member.pod().orElseThrow().servesClients())
+            .isPresent();
+    if (awaitsClients && situation.authAsWanted()) {
+      draft.act(new Action.ServeClients(action.member(), true));
+      return;
+    }
     String kept = ActionParameters.of(action, Restore.class).keptMember();
     MemberView other =
         situation.members().stream()

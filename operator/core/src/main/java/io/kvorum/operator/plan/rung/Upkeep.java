@@ -82,8 +82,6 @@ public final class Upkeep implements Rung {
   }
 
   static boolean serve(Situation situation, Draft draft, String busy) {
-    // No client is sent to a member before the authentication that the cluster asks for is in force.
-    boolean authAsWanted = !situation.spec().wantsAuth() || situation.observation().store().authEnabled().orElse(false);
     boolean served = situation.voters().stream().anyMatch(voter -> voter.podReady() && voter.pod().get().servesClients());
     for (MemberView voter : situation.voters()) {
       boolean settled = !voter.name().equals(busy) && !voter.deletedByUser();
@@ -92,7 +90,7 @@ public final class Upkeep implements Rung {
       }
       // A member that waits for its replacement gets clients only if they would otherwise have no endpoint.
       boolean wanted = settled || (!served && !voter.name().equals(busy));
-      if (wanted && authAsWanted && voter.podReady() && !voter.pod().get().servesClients()) {
+      if (wanted && situation.authAsWanted() && voter.podReady() && !voter.pod().get().servesClients()) {
         draft.act(new Action.ServeClients(voter.name(), true));
         return true;
       }

@@ -23,7 +23,17 @@ public record RestoreInPlaceTask(
 
   @Override
   public Optional<String> refusal(Situation situation) {
-    return RestoreInPlace.refusal(situation, request);
+    // A second run would discard the writes since the first, and replace the PVC that it has kept.
+    return Tasks.growing(situation).stream()
+        .filter(other -> request.equals(other.operation().getSpec().restoreInPlace()))
+        .findFirst()
+        .map(
+            other ->
+                "the operation "
+                    + other.name()
+                    + " has just restored this backup; to restore it again, wait until that"
+                    + " operation has ended")
+        .or(() -> RestoreInPlace.refusal(situation, request));
   }
 
   @Override

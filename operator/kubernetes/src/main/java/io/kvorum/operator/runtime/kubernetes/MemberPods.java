@@ -15,6 +15,7 @@ import io.kvorum.operator.desired.PodConfig;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.plan.Action;
+import io.kvorum.operator.plan.procedure.RestoreInPlace;
 import io.kvorum.operator.runtime.Owners;
 import io.kvorum.operator.store.StoreAdmin;
 import java.util.HashMap;
@@ -111,8 +112,14 @@ final class MemberPods {
             .filter(claim -> "Bound".equals(claim.getStatus().getPhase()))
             .map(claim -> Api.orEmpty(claim.getSpec().getVolumeName()))
             .findFirst();
+    // The member of a restore in place replaces all others, so it may share a node with one.
+    boolean provisional = RestoreInPlace.mayDiscard(cluster.known(), action.member());
     var start =
-        new MemberPod.Start(beginning(action), mayServe, volume.isEmpty(), action.restore());
+        new MemberPod.Start(
+            beginning(action),
+            mayServe && !provisional,
+            volume.isEmpty() && !provisional,
+            action.restore());
     Pod pod = MemberPod.pod(cluster, member, Owners.controlledBy(member), defaults, start);
     PullSettings.record(pod, cluster, defaults);
     Supplier<Optional<PersistentVolume>> read =

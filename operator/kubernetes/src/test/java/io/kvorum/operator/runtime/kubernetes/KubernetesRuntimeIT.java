@@ -12,6 +12,8 @@ import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.api.model.storage.CSIDriverBuilder;
 import io.fabric8.kubernetes.api.model.storage.StorageClassBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.certificates.Pem;
 import io.kvorum.operator.crd.Api;
@@ -492,5 +494,24 @@ class KubernetesRuntimeIT extends ApiServerFixture {
     assertThat(runtime.surroundings().claims())
         .singleElement()
         .satisfies(claim -> assertThat(claim.resizeProblem().orElseThrow().message()).contains("spec is immutable after creation except"));
+  }
+
+  @Test
+  void theMemberOfARestoreThatCanBeUndoneGetsNoClientsAndMayShareANode() {
+    apply("auth: {enabled: false}");
+    pass();
+    start();
+    Pod ordinary = pod();
+    assertThat(ordinary.getMetadata().getLabels()).containsEntry(Names.SERVING, "true");
+    assertThat(ordinary.getSpec().getTopologySpreadConstraints()).anyMatch(one -> one.getWhenUnsatisfiable().equals("DoNotSchedule"));
+    runtime.deletePod(MEMBER, ordinary.getMetadata().getUid());
+    await(() -> pod() == null);
+
+    client.resources(KvorumCluster.class).inNamespace(namespace).withName("kv").subresource("status")
+        .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"status\": {\"currentAction\": {\"type\": \"RestoreInPlace\", \"member\": \"" + MEMBER + "\", \"step\": \"Start\"}}}");
+    runtime = runtime();
+    start();
+    assertThat(pod().getMetadata().getLabels()).containsEntry(Names.SERVING, "false");
+    assertThat(pod().getSpec().getTopologySpreadConstraints()).noneMatch(one -> one.getWhenUnsatisfiable().equals("DoNotSchedule"));
   }
 }
