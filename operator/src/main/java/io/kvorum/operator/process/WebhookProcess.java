@@ -64,7 +64,7 @@ final class WebhookProcess implements AutoCloseable {
     EventPublisher events = new EventPublisher(client, clock, settings.instance());
     InjectionWatch watch = new InjectionWatch(clock, objects, settings.defaults(), events::publishOnce);
     report = () -> {
-      refusals.publish(objects, events);
+      refusals.publish(objects, events::publishEachMessageOnce);
       watch.report(leads.getAsBoolean() ? workloads.agentPods() : List.of(), pod -> client.resource(pod).get());
     };
     DrainDeadlock deadlock = new DrainDeadlock(settings.instance(), node -> cordoned(client.nodes().withName(node).get()));

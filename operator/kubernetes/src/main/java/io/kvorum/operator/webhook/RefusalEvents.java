@@ -1,12 +1,13 @@
 package io.kvorum.operator.webhook;
 
+import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.inject.InjectionContext;
-import io.kvorum.operator.runtime.kubernetes.EventPublisher;
 import io.kvorum.operator.workload.Declaration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 
 /**
  * Shows the refusals of the webhook as Events of the cluster that was asked for. A review has no
@@ -26,7 +27,7 @@ public final class RefusalEvents {
   }
 
   /** Sends the noted refusals. A namespace that the cluster does not admit cannot write to it. */
-  public void publish(InjectionContext facts, EventPublisher events) {
+  public void publish(InjectionContext facts, BiConsumer<PlannedEvent, HasMetadata> events) {
     for (Map.Entry<String, Declaration> refusal : Map.copyOf(waiting).entrySet()) {
       waiting.remove(refusal.getKey());
       Declaration asked = refusal.getValue();
@@ -38,7 +39,7 @@ public final class RefusalEvents {
               cluster ->
                   owner.equals(asked.namespace())
                       || cluster.getSpec().injection().admits(owner, asked.namespace()))
-          .ifPresent(cluster -> events.publishOnce(event, cluster, event.message()));
+          .ifPresent(cluster -> events.accept(event, cluster));
     }
   }
 }

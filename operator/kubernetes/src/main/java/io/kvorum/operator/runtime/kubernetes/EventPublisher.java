@@ -53,6 +53,11 @@ public final class EventPublisher {
     publishOnce(event, about, "");
   }
 
+  /** Events with the same reason and different messages are each published once. */
+  public void publishEachMessageOnce(PlannedEvent event, HasMetadata about) {
+    publishOnce(event, about, event.message());
+  }
+
   /** As above, once for each of these. */
   public void publishOnce(PlannedEvent event, HasMetadata about, String which) {
     String once = ServerOptions.sha256(about.getMetadata().getUid() + event.reason() + which).substring(0, ONCE);

@@ -398,7 +398,7 @@ class InjectionIT extends ApiServerFixture {
 
   private void awaitRefusalOnTheCluster(String text) {
     await(() -> {
-      REFUSALS.publish(objects, new EventPublisher(operator, Clock.systemUTC(), "it"));
+      REFUSALS.publish(objects, new EventPublisher(operator, Clock.systemUTC(), "it")::publishEachMessageOnce);
       return client.events().v1().events().inNamespace(namespace).list().getItems().stream()
           .anyMatch(event -> "InjectionRefused".equals(event.getReason()) && event.getRegarding().getName().equals("kv") && event.getNote().contains(text));
     });
