@@ -44,6 +44,10 @@ public final class SchedulePlanner {
 
   private static final DateTimeFormatter MOMENT = DateTimeFormatter.ofPattern("yyMMddHHmm", Locale.ROOT).withZone(ZoneOffset.UTC);
   private static final int ENDING = 5;
+
+  /** A run tries this many endings for its name. */
+  private static final int ENDINGS_MAX = 4;
+
   private static final Duration PROMPT = Duration.ofSeconds(1);
   private static final Duration STARTING = Duration.ofSeconds(5);
   private static final Duration WATCHING = Duration.ofSeconds(30);
@@ -107,11 +111,22 @@ public final class SchedulePlanner {
           ? new Readiness(State.PROGRESSING, "WaitingForFirstBackup", "the first backup starts when the cluster is ready") : new Readiness(State.READY, "Scheduled", "");
     }
 
-    /** Returns the name of a run. If somebody else has taken the usual one, the name gets an ending that they could not predict. */
+    /**
+     * Returns the name of a run. If somebody else has taken the usual one, the name gets an ending that they could not predict. An operator whose clock
+     * was ahead may have taken that one too.
+     */
     private String nameOf(Instant moment) {
       String usual = name + "-" + MOMENT.format(moment);
-      return seen.backups().stream().filter(backup -> backup.getMetadata().getName().equals(usual) && !isRunOf(moment, backup)).findFirst()
-          .map(other -> usual + "-" + ServerOptions.sha256(other.getMetadata().getUid()).substring(0, ENDING)).orElse(usual);
+      String free = usual;
+      for (int i = 0; i < ENDINGS_MAX; i++) {
+        String wanted = free;
+        Optional<KvorumBackup> other = seen.backups().stream().filter(backup -> backup.getMetadata().getName().equals(wanted) && !isRunOf(moment, backup)).findFirst();
+        if (other.isEmpty()) {
+          break;
+        }
+        free = usual + "-" + ServerOptions.sha256(other.get().getMetadata().getUid()).substring(0, ENDING);
+      }
+      return free;
     }
 
     private boolean isRunOf(Instant moment, KvorumBackup backup) {

@@ -293,6 +293,21 @@ class ForgedBackupsTest {
     assertThat(nextNight()).startsWith("nightly-2606050000-");
   }
 
+  /** An operator whose clock is ahead takes both names if it crashes after the first run. */
+  @Test
+  void takingTheSubstituteNameAsWellDoesNotSuppressIt() {
+    Instant evening = world.now;
+    create("nightly-2606050000", Map.of(), NIGHTLY);
+    complete("nightly-2606050000");
+    var status = world.schedules.get("nightly").getStatus();
+    String substitute = nextNight();
+    world.schedules.get("nightly").setStatus(status);
+    world.now = evening;
+    world.backups.get(substitute).getMetadata().setCreationTimestamp(Api.time(evening));
+
+    assertThat(nextNight()).startsWith("nightly-2606050000-").isNotEqualTo(substitute);
+  }
+
   @Test
   void stuckBackupsWithTheSchedulesLabelDoNotStopIt() {
     Map<String, Object> missingKey =
