@@ -66,6 +66,12 @@ public final class RecoverQuorum implements Procedure {
         : Optional.of(request.survivor() + " has no readable data; the members with a volume are " + String.join(", ", candidates));
   }
 
+  /** Says which pod cannot be stopped. Its member may still serve, or come back and restore the quorum. */
+  public static Optional<String> obstacle(Situation situation) {
+    return situation.members().stream().filter(MemberView::unreachable).findFirst().map(member ->
+        "the recovery waits for the pod of " + member.name() + " on an unreachable node; repair that node, or turn it off and delete its Node object");
+  }
+
   @Override
   public void advance(Situation situation, CurrentAction action, Draft draft) {
     draft.progress(Reason.RECOVERING_QUORUM, "quorum recovery: " + action.step() + (action.member().isEmpty() ? "" : " " + action.member()));
@@ -94,8 +100,7 @@ public final class RecoverQuorum implements Procedure {
       inspect(situation, Steps.to(action, INSPECT, situation.at()), draft);
       return;
     }
-    situation.members().stream().filter(MemberView::unreachable).findFirst().ifPresent(member -> draft.explain(
-        "waits for the pod of " + member.name() + " on an unreachable node; repair that node, or turn it off and delete its Node object"));
+    obstacle(situation).ifPresent(draft::explain);
     situation.observation().pods().stream().filter(pod -> !pod.terminating()).findFirst().ifPresent(pod -> {
       draft.current(Steps.issue(action));
       draft.act(new Action.DeletePod(pod.member(), pod.uid(), "QuorumRecovery"));
