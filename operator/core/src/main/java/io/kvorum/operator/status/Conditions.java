@@ -241,12 +241,17 @@ final class Conditions {
       return;
     }
     switch (QuorumLoss.kind(situation)) {
-      case ELECTING -> set("QuorumAvailable", Status.FALSE, "LeaderElecting", "the members respond but do not agree on a leader; if this lasts, check that they reach each other's peer port");
+      case ELECTING -> set("QuorumAvailable", Status.FALSE, "LeaderElecting", "the members respond but do not agree on a leader; " + electionObstacle());
       case TRANSIENT -> set("QuorumAvailable", Status.FALSE, "TransientLoss", joined("too few members serve", withoutQuorum()));
       case PERMANENT -> set(
           "QuorumAvailable", Status.FALSE, "PermanentLoss", "a majority has lost its data, see status.survivors; " + BackupFacts.newestVerified(situation));
       case UNOBSERVABLE -> set("QuorumAvailable", Status.UNKNOWN, "Unobservable", withoutQuorum());
     }
+  }
+
+  private String electionObstacle() {
+    MemberRepairs.Health repairs = MemberRepairs.health(situation);
+    return repairs.reason().equals(MemberRepairs.WAITING) ? repairs.message() : "if this lasts, check that they reach each other's peer port";
   }
 
   private void progressing() {

@@ -8,8 +8,10 @@ import io.kvorum.operator.crd.KvorumMemberStatusBuilder;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.observe.Observation.Termination;
+import io.kvorum.operator.observe.RepairReport;
 import io.kvorum.operator.status.StatusWriter;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** The status and the Events name why a member does not serve. */
@@ -100,6 +102,20 @@ class MemberDiagnosisTest {
     }
     leaderSilent.dead(0, "");
     assertThat(condition(leaderSilent, "Ready").reason()).isEqualTo("QuorumLost");
+  }
+
+  @Test
+  void membersThatWaitForCommittedEntriesAreNotBlamedOnTheNetwork() {
+    var damage = new RepairReport.Damage("the WAL", "it lacks the committed entries 3 to 42");
+    var report = new RepairReport(Optional.of(damage), List.of(), 0);
+    Scene scene = Scene.of(3);
+    scene.listKnown = false;
+    for (int ordinal : List.of(0, 1, 2)) {
+      scene.answer(ordinal, answer -> Change.leader(answer, 0, answer.term()).withRepairs(report));
+    }
+    assertThat(condition(scene, "QuorumAvailable").message())
+        .contains("lacks the committed entries 3 to 42")
+        .doesNotContain("peer port");
   }
 
   @Test
