@@ -198,9 +198,24 @@ final class PlaneCertificates {
           // The trust state tracks the rest of the rotation.
           case REISSUE_LEAVES ->
               state.phase() == Phase.STABLE ? Phase.REISSUE_LEAVES : Phase.STABLE;
-          case DROP_OLD, STABLE -> Phase.STABLE;
+          case DROP_OLD, STABLE -> hasLostRootsSecret(cluster) ? Phase.TRUST_BOTH : Phase.STABLE;
         };
     return write(cluster, authority.to(next, issuer, name, now));
+  }
+
+  /**
+   * Whether somebody has deleted the operator's certificate, which logs in as root. Only a new CA
+   * ends its access.
+   */
+  private boolean hasLostRootsSecret(KvorumCluster cluster) {
+    return plane == Plane.CLIENT
+        && tls(cluster).mode() == TlsSpec.Mode.MANAGED
+        && tls(cluster).clientAuth() == TlsSpec.ClientAuth.REQUIRED
+        && cluster.getSpec().wantsAuth()
+        && !cluster.known().clusterID().isEmpty()
+        && !cluster.isMarkedForDeletion()
+        && state(cluster).isPresent()
+        && secrets.find(Names.operatorCertificate(cluster.getMetadata().getName())).isEmpty();
   }
 
   private Authority write(KvorumCluster cluster, Authority authority) {

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -205,6 +206,28 @@ class TrustHistoriesTest {
     assertThat(cluster.api.published).contains(old);
     cluster.withOverlap("2m").settle();
     assertThat(cluster.api.published).doesNotContain(old);
+  }
+
+  /** Its certificate logs in as root, but only with both mTLS and authentication. */
+  @ParameterizedTest
+  @CsvSource({"Required,true,false", "Required,false,true", "Optional,true,true"})
+  void deletingTheOperatorsSecretReplacesTheCaIfItsCertificateLogsIn(
+      String clientAuth, boolean auth, boolean staysTrusted) {
+    TlsCluster cluster = new TlsCluster(SEED, both(MANAGED, clientAuth)).withUser();
+    cluster.history.spec("auth", Map.of("enabled", auth));
+    cluster.settle();
+    String old = cluster.api.published;
+    List<String> pods = cluster.pods();
+
+    cluster.api.secrets.remove(Names.operatorCertificate("c"));
+    cluster.passes(3);
+    cluster.settle();
+
+    for (String member : cluster.world.members.keySet()) {
+      Secret mounted = cluster.api.secrets.get(Names.certificate(member, Plane.CLIENT));
+      assertThat(Secrets.value(mounted, Secrets.AUTHORITY).contains(old)).isEqualTo(staysTrusted);
+    }
+    assertThat(cluster.pods()).isEqualTo(pods);
   }
 
   @Test
