@@ -2679,7 +2679,7 @@ spec:
                     maxLength: 253
                     type: "string"
                   target:
-                    description: "During a leadership transfer, the member that should become the leader."
+                    description: "During a leadership transfer, the member that should become the leader. While the first member is restored, a hash of spec.bootstrap."
                     maxLength: 253
                     type: "string"
                   term:
@@ -3072,7 +3072,7 @@ spec:
         - message: "removing spec.standby does not promote a standby; run kubectl kvorum promote first"
           rule: "!has(oldSelf.spec) || !has(oldSelf.spec.standby) || (has(self.spec) && has(self.spec.standby)) || !has(oldSelf.status) || !has(oldSelf.status.standby) || !has(oldSelf.status.standby.state) || oldSelf.status.standby.state in ['None', 'Promoted']"
         - message: "bootstrap cannot be changed until the cluster has started; wait, or create the cluster again"
-          rule: "!has(self.spec) || !has(oldSelf.spec) || (has(oldSelf.status) && (has(oldSelf.status.clusterID) || (has(oldSelf.status.observedGeneration) && oldSelf.status.observedGeneration > 0 && !has(oldSelf.status.members) && !has(oldSelf.status.currentAction)))) || (has(self.spec.bootstrap) ? has(oldSelf.spec.bootstrap) && self.spec.bootstrap == oldSelf.spec.bootstrap : !has(oldSelf.spec.bootstrap))"
+          rule: "!has(self.spec) || !has(oldSelf.spec) || (has(oldSelf.status) && (has(oldSelf.status.clusterID) || (has(oldSelf.status.observedGeneration) && oldSelf.status.observedGeneration > 0 && !has(oldSelf.status.members) && !has(oldSelf.status.currentAction)) || (has(oldSelf.status.currentAction) && has(oldSelf.status.currentAction.target) && has(oldSelf.status.currentAction.step) && oldSelf.status.currentAction.step == 'Create'))) || (has(self.spec.bootstrap) ? has(oldSelf.spec.bootstrap) && self.spec.bootstrap == oldSelf.spec.bootstrap : !has(oldSelf.spec.bootstrap))"
         - message: "spec cannot be removed"
           rule: "has(self.spec) || !has(oldSelf.spec)"
         - message: "quotaBytes must stay a tenth above the size of the database, or writes would fail; delete keys, compact and defragment first"

@@ -22,6 +22,7 @@ public sealed interface ActionParameters {
     return kind.cast(
         switch (action.type()) {
           case RESTORE_IN_PLACE -> new Restore(action.target(), action.revision());
+          case BOOTSTRAP -> new Seed(action.target());
           case COMPACT -> new Compaction(action.revision());
           default -> new Handover(action.target(), action.term());
         });
@@ -43,6 +44,19 @@ public sealed interface ActionParameters {
     @Override
     public CurrentAction into(CurrentAction action) {
       return CurrentActionBuilder.builder(action).target(to).term(askedInTerm).build();
+    }
+  }
+
+  /**
+   * The creation of the first member.
+   *
+   * @param sourceHash identifies the {@code spec.bootstrap} that fills its volume, or is empty if
+   *     none does. The CRD lets users correct that field only if this is set.
+   */
+  record Seed(String sourceHash) implements ActionParameters {
+    @Override
+    public CurrentAction into(CurrentAction action) {
+      return CurrentActionBuilder.builder(action).target(sourceHash).build();
     }
   }
 

@@ -41,7 +41,9 @@ import io.fabric8.kubernetes.model.annotation.Version;
         "!has(self.spec) || !has(oldSelf.spec) || (has(oldSelf.status) &&"
             + " (has(oldSelf.status.clusterID) || (has(oldSelf.status.observedGeneration) &&"
             + " oldSelf.status.observedGeneration > 0 && !has(oldSelf.status.members) &&"
-            + " !has(oldSelf.status.currentAction)))) || (has(self.spec.bootstrap) ?"
+            + " !has(oldSelf.status.currentAction)) || (has(oldSelf.status.currentAction) &&"
+            + " has(oldSelf.status.currentAction.target) && has(oldSelf.status.currentAction.step)"
+            + " && oldSelf.status.currentAction.step == 'Create'))) || (has(self.spec.bootstrap) ?"
             + " has(oldSelf.spec.bootstrap) && self.spec.bootstrap == oldSelf.spec.bootstrap :"
             + " !has(oldSelf.spec.bootstrap))",
     message =

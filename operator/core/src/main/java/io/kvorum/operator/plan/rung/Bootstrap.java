@@ -7,10 +7,14 @@ import io.kvorum.operator.crd.CurrentAction.Type;
 import io.kvorum.operator.crd.KvorumMemberSpec.JoinMode;
 import io.kvorum.operator.crd.KvorumMemberStatus.Phase;
 import io.kvorum.operator.crd.StartMode;
+import io.kvorum.operator.desired.KubernetesJson;
 import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.desired.ServerOptions;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.plan.Action;
+import io.kvorum.operator.plan.ActionParameters;
+import io.kvorum.operator.plan.ActionParameters.Seed;
 import io.kvorum.operator.plan.BackupFacts;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.MemberView;
@@ -32,7 +36,7 @@ import java.util.Optional;
  *   <li>With a claim that a cluster of this name has left, it is the member of that claim, and is forced into a cluster of its own. It is restarted later without the
  *       force, as of an old template.
  *   <li>With a recovery or an etcd snapshot, a pod first makes its data directory from that, and is then replaced by the member's own, which holds no
- *       PVC or credentials of the backup; what cannot be read of it is corrected by the user.
+ *       PVC or credentials of the backup; what cannot be read of it is corrected by the user. A change of {@code bootstrap} discards that member.
  *   <li>When it answers as its own leader, its cluster id is latched. From then on nobody ever starts as a new cluster again.
  *   <li>A seed that lost its volume before that never belonged to anything: it goes, and another ordinal begins. One that the user deleted is
  *       replaced later,
@@ -79,7 +83,7 @@ public final class Bootstrap implements Rung {
         "the first member is " + action.member() + (source(situation).isPresent() ? ", created from " + origin(situation) + waiting : ""));
     if (seed.isEmpty()) {
       create(situation, action, draft);
-    } else if (seed.get().volumeLost() || waitsForFormerStorage(situation, seed.get())) {
+    } else if (seed.get().volumeLost() || waitsForFormerStorage(situation, seed.get()) || (hasFormerSource(situation, action) && !seed.get().podReady())) {
       discard(situation, seed.get(), draft);
     } else {
       form(situation, action, seed.get(), draft);
@@ -92,6 +96,16 @@ public final class Bootstrap implements Rung {
     boolean discarding = situation.currentAction().filter(action -> action.step().equals("Discard")).isPresent();
     boolean corrected = discarding || seed.otherStorageClass() || VolumeGrowth.waitsForFormerSize(situation, seed);
     return left(situation).isEmpty() && seed.id() == 0 && corrected && !seed.claim().orElseThrow().bound();
+  }
+
+  /** Whether the user has corrected the source that the seed's volume is filled from. Taking that back does not end the discarding. */
+  private static boolean hasFormerSource(Situation situation, CurrentAction action) {
+    String hash = ActionParameters.of(action, Seed.class).sourceHash();
+    return !hash.isEmpty() && (action.step().equals("Discard") || !hash.equals(sourceHash(situation)));
+  }
+
+  private static String sourceHash(Situation situation) {
+    return source(situation).map(_ -> ServerOptions.sha256(KubernetesJson.mapper().valueToTree(situation.spec().bootstrap()).toString())).orElse("");
   }
 
   /** What the first member is made from; empty for an empty cluster. */
@@ -131,11 +145,12 @@ public final class Bootstrap implements Rung {
         ? situation.members().getFirst().name()
         // What is in the volume knows the member by its name.
         : left(situation).map(Names::memberOf).orElseGet(() -> situation.cluster().getMetadata().getName() + "-" + draft.ordinal());
-    return Steps.begin(Type.BOOTSTRAP, name, "Create", situation.at(), BOUND, "", "a new cluster");
+    // A member that is found here may have served already.
+    return new Seed(situation.members().isEmpty() ? sourceHash(situation) : "").into(Steps.begin(Type.BOOTSTRAP, name, "Create", situation.at(), BOUND, "", "a new cluster"));
   }
 
   private static void create(Situation situation, CurrentAction action, Draft draft) {
-    if (action.step().equals("Discard") || action.step().equals(START)) {
+    if (action.step().equals("Discard") || action.step().equals(START) || hasFormerSource(situation, action)) {
       // The object is gone for good, and so is its ordinal.
       draft.ended();
       return;
@@ -152,7 +167,7 @@ public final class Bootstrap implements Rung {
     draft.phase(seed.name(), Phase.REMOVING);
     if (seed.pod().isEmpty()) {
       // What a cluster has left is not this one's to delete.
-      draft.act(new Action.ReleaseMember(seed.name(), left(situation).isPresent()));
+      draft.act(new Action.ReleaseMember(seed.name(), left(situation).isPresent() && !hasFormerSource(situation, action)));
     } else if (!seed.pod().get().terminating()) {
       draft.act(new Action.DeletePod(seed.name(), seed.pod().get().uid(), "Discarded"));
     }

@@ -138,7 +138,7 @@ class CorrectionsIT extends ApiServerFixture {
   }
 
   @Test
-  void aBootstrapCanBeCorrectedUntilItsFirstMemberIsPlanned() {
+  void aBootstrapCanBeCorrectedUntilItsFirstMemberMayHaveData() {
     status("{\"observedGeneration\": 1}");
     apply("bootstrap: {recovery: {backupRef: mistyped}}");
     apply("bootstrap: {recovery: {backupRef: nightly}}");
@@ -146,6 +146,12 @@ class CorrectionsIT extends ApiServerFixture {
     status(
         "{\"currentAction\": {\"type\": \"Bootstrap\", \"member\": \"kv-0\", \"step\":"
             + " \"Create\"}}");
+    assertThatThrownBy(() -> apply("bootstrap: {recovery: {backupRef: other}}"))
+        .hasMessageContaining("bootstrap cannot be changed");
+
+    status("{\"currentAction\": {\"target\": \"the hash of the source\"}}");
+    apply("bootstrap: {recovery: {location: 's3://b/corrected'}}");
+    status("{\"currentAction\": {\"step\": \"Start\"}}");
     assertThatThrownBy(() -> apply("bootstrap: {recovery: {backupRef: other}}"))
         .hasMessageContaining("bootstrap cannot be changed");
   }
