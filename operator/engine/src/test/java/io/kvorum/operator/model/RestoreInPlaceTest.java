@@ -106,6 +106,18 @@ class RestoreInPlaceTest {
   }
 
   @Test
+  void anEventSaysThatItIsUndoneAfterItsOperationWasDeleted() {
+    awaitStep("Stop");
+    world.operations.clear();
+    await(history::settled);
+    assertThat(world.store.clusterId).isEqualTo(oldClusterId);
+    assertThat(world.events)
+        .filteredOn(event -> event.message().contains("the restore is undone"))
+        .singleElement()
+        .matches(event -> event.message().contains("its operation was deleted"));
+  }
+
+  @Test
   void itDoesNotWaitForAnUnreachableNode() {
     cutOff("c-2");
     assertThat(history.until(60, () -> restore().step().equals("Grow")))

@@ -576,13 +576,14 @@ public final class RestoreInPlace implements Procedure {
     CurrentAction action = undoing(situation, failed, why);
     show("it is undone, because " + action.reason(), draft);
     draft.current(action);
-    situation
-        .operationOf(action)
-        .filter(operation -> operation.getSpec().restoreInPlace() != null)
-        .ifPresent(
-            operation ->
-                draft.operation(
-                    operation, Phase.FAILED, UNDO, why + "; the cluster keeps its data"));
+    String message = why + "; the cluster keeps its data";
+    Optional<KvorumOperation> operation =
+        situation.operationOf(action).filter(found -> found.getSpec().restoreInPlace() != null);
+    if (operation.isPresent()) {
+      draft.operation(operation.get(), Phase.FAILED, UNDO, message);
+    } else if (!failed.step().equals(UNDO)) {
+      draft.event(EventReason.OPERATION_FAILED, "", "the restore is undone, because " + message);
+    }
     MemberView member = situation.member(action.member()).orElse(null);
     if (member == null) {
       draft.failed();
