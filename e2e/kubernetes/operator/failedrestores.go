@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"bytes"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"maps"
@@ -14,6 +15,8 @@ import (
 	"syscall"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
 	"kvorum.io/e2e/harness/suite"
 )
 
@@ -21,6 +24,7 @@ const (
 	restoreGood = "restoreInPlace: {backupRef: good, acknowledgeDataLoss: true}"
 	// exclusiveVolume can be mounted on every node, but only by one pod at a time.
 	exclusiveVolume = "failed-restores-backups"
+	leakedSecret    = "kvorum-user-leaked"
 )
 
 var rightKey, wrongKey = strings.Repeat("0f", 32), strings.Repeat("a5", 32)
@@ -29,6 +33,7 @@ var rightKey, wrongKey = strings.Repeat("0f", 32), strings.Repeat("a5", 32)
 func failedRestores(w *world) error {
 	d := deployed{w, "failed-restores", "db"}
 	var saved []string
+	var leaked access
 	return suite.InOrder(
 		d.createExclusiveVolume,
 		func() error { return d.placeBackups(rightKey) },
@@ -38,12 +43,14 @@ func failedRestores(w *world) error {
 		func() error { return d.ready(6 * time.Minute) },
 		func() error { return d.fill("saved", 50) },
 		func() (err error) { saved, err = d.content(); return err },
+		func() (err error) { leaked, err = d.createLeakedUser(); return err },
 		func() error { return d.take("good", "type: Full") },
 		func() error { _, err := d.backupPhase("good", 3*time.Minute, "Completed"); return err },
+		func() error { return d.tool("kubectl", "-n", d.namespace, "delete", "secret", leakedSecret) },
 		func() error {
 			return d.undisturbed("failures", d.withAWrongKey, d.withoutRoomForAPvc, d.withoutTheBackupsPvc, d.whilePaused)
 		},
-		func() error { return d.withoutANode(saved) },
+		func() error { return d.withoutANode(saved, leaked) },
 		func() error { return w.tool("kubectl", "delete", "namespace", d.namespace, "--wait=false") })
 }
 
@@ -54,6 +61,52 @@ func (d deployed) createExclusiveVolume() error {
 	}
 	return d.apply(fmt.Sprintf(`{apiVersion: v1, kind: PersistentVolume, metadata: {name: %s}, spec: {capacity: {storage: 1Gi},
   accessModes: [ReadWriteOncePod], storageClassName: local, local: {path: %s}, nodeAffinity: {required: %s}}}`, exclusiveVolume, dir, anyNode))
+}
+
+// createLeakedUser returns the working credentials of a new KvorumUser.
+func (d deployed) createLeakedUser() (access, error) {
+	err := suite.InOrder(
+		func() error {
+			return d.apply(fmt.Sprintf(`{apiVersion: kvorum.io/v1alpha1, kind: KvorumUser, metadata: {name: leaked, namespace: %s},
+  spec: {clusterRef: %s, username: leaked, permissions: [{prefix: leaked/, access: Read}]}}`, d.namespace, d.name))
+		},
+		func() error {
+			return d.tool("kubectl", "-n", d.namespace, "wait", "kvorumuser/leaked", "--for=condition=Ready", "--timeout=2m")
+		})
+	if err != nil {
+		return access{}, err
+	}
+	a, err1 := d.access()
+	secret, err2 := d.kube.get("-n", d.namespace, "secret", leakedSecret)
+	password, err3 := base64.StdEncoding.DecodeString(secret.text("data", "password"))
+	if err := errors.Join(err1, err2, err3); err != nil {
+		return access{}, err
+	}
+	a.user, a.password = "leaked", string(password)
+	return a, a.expectLogin(true)
+}
+
+// expectLogin checks the first definite response of any member to a login.
+func (a access) expectLogin(wanted bool) error {
+	accepted := false
+	err := await("a member responds to a login", time.Minute, func() error {
+		failure := errors.New("no member has an address")
+		for _, endpoint := range a.endpoints() {
+			c, err := a.dial(3*time.Second, endpoint)
+			if accepted = err == nil; accepted {
+				return c.Close()
+			}
+			if errors.Is(err, rpctypes.ErrAuthFailed) {
+				return nil
+			}
+			failure = err
+		}
+		return failure
+	})
+	if err == nil && accepted != wanted {
+		return fmt.Errorf("the login was accepted: %t", accepted)
+	}
+	return err
 }
 
 func (d deployed) placeBackups(key string) error {
@@ -217,7 +270,7 @@ func (d deployed) interruptARestore() error {
 }
 
 // withoutANode turns off the node of a follower, lets a restore fail, and then restores the backup.
-func (d deployed) withoutANode(saved []string) error {
+func (d deployed) withoutANode(saved []string, leaked access) error {
 	node, err := d.spareNode()
 	if err != nil {
 		return err
@@ -234,7 +287,7 @@ func (d deployed) withoutANode(saved []string) error {
 				func() error { return d.ends("wrong-key-without-a-node", restoreGood, "Failed", "WrongKey") },
 				func() error { return d.placeBackups(rightKey) })
 		},
-		d.restoreUnderWrites)
+		func() error { return d.restoreUnderWrites(leaked) })
 	if err := errors.Join(err, d.script("node.sh", number)); err != nil {
 		return err
 	}
@@ -275,7 +328,7 @@ func (d deployed) spareNode() (string, error) {
 	return "", fmt.Errorf("no node without the operator has exactly one member: %v", count)
 }
 
-func (d deployed) restoreUnderWrites() error {
+func (d deployed) restoreUnderWrites(leaked access) error {
 	l, err := d.startLedger("restore")
 	if err != nil {
 		return err
@@ -286,6 +339,9 @@ func (d deployed) restoreUnderWrites() error {
 	}
 	if err := d.tool("kubectl", "-n", d.namespace, "wait", "kvo/good", "--for=jsonpath={.status.step}=Grow", "--timeout=4m"); err != nil {
 		return err
+	}
+	if err := leaked.expectLogin(false); err != nil {
+		return fmt.Errorf("the password of a Secret that was deleted after the backup: %w", err)
 	}
 	if _, err := l.served(time.Minute); err != nil {
 		return err

@@ -119,7 +119,7 @@ var scenarios = []scenario{
 	{name: "restore-in-place", nodes: 1, run: restoreInPlace, needs: "destroyed",
 		shows: "kubectl kvorum restore works."},
 	{name: "failed-restores", nodes: 3, run: failedRestores, needs: "install-operator", alone: true,
-		shows: "Restores that fail, expire or are withdrawn disturb no writer. One that succeeds while a node is down stops writes for less than a minute."},
+		shows: "Restores that fail, expire or are withdrawn disturb no writer. One that succeeds while a node is down stops writes for less than a minute, and brings back no revoked password."},
 	{name: "final-backup", nodes: 1, run: finalBackup, needs: "destroyed", removes: "destroyed",
 		shows: "A deleted cluster leaves a verified backup."},
 	{name: "backup-applied-again", nodes: 1, run: backupAppliedAgain, needs: "install-operator",

@@ -61,6 +61,7 @@ public final class Informers implements Caches {
   private volatile InformerEventSource<Node, KvorumCluster> nodes;
   private final Map<ResourceID, List<String>> workloadProblems = new ConcurrentHashMap<>();
   private final Map<ResourceID, CredentialsReport> credentials = new ConcurrentHashMap<>();
+  private final Map<ResourceID, Long> usersReconciledIn = new ConcurrentHashMap<>();
 
   /** Takes a client with the serialization of {@link ReducedObjects}. */
   public Informers(KubernetesClient reducing) {
@@ -242,6 +243,16 @@ public final class Informers implements Caches {
   @Override
   public Optional<CredentialsReport> credentials(String namespace, String cluster) {
     return Optional.ofNullable(credentials.get(new ResourceID(cluster, namespace)));
+  }
+
+  /** Records the cluster ID of the store whose users are up to date, or 0 for none. */
+  public void usersReconciledIn(ResourceID cluster, long clusterId) {
+    usersReconciledIn.compute(cluster, (_, _) -> clusterId == 0 ? null : clusterId);
+  }
+
+  @Override
+  public long usersReconciledIn(String namespace, String cluster) {
+    return usersReconciledIn.getOrDefault(new ResourceID(cluster, namespace), 0L);
   }
 
   /** Told by those that look after workloads. */

@@ -8,8 +8,10 @@ import io.javaoperatorsdk.operator.api.reconciler.Reconciler;
 import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.javaoperatorsdk.operator.processing.event.source.EventSource;
+import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.inject.AgentRepair;
+import io.kvorum.operator.plan.procedure.RestoreInPlace;
 import io.kvorum.operator.runtime.kubernetes.WorkloadRuntime;
 import io.kvorum.operator.workload.WorkloadPlan;
 import java.net.HttpURLConnection;
@@ -17,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -27,7 +30,7 @@ import java.util.logging.Logger;
 import java.util.stream.Stream;
 
 /** One pass over the workloads and KvorumUsers of a cluster for each event of it, of their pods and Secrets, or of time. One cluster is never in two passes. */
-@ControllerConfiguration(name = "kvorumworkload")
+@ControllerConfiguration(name = "kvorumworkload", generationAwareEventProcessing = false)
 public final class WorkloadReconciler implements Reconciler<KvorumCluster> {
   private static final Logger LOG = Logger.getLogger(WorkloadReconciler.class.getName());
   private static final Duration LOOK = Duration.ofSeconds(30);
@@ -102,14 +105,26 @@ public final class WorkloadReconciler implements Reconciler<KvorumCluster> {
       return UpdateControl.<KvorumCluster>noUpdate().rescheduleAfter(FIRST_PAUSE);
     }
     shared.credentials(id, unit.runtime.credentials());
+    shared.usersReconciledIn(id, outcome.again() || outcome.more() ? 0 : unit.runtime.storeId());
     List<String> withoutAgent = unit.repair.pass(unit.runtime.observeAgents());
     shared.workloadProblems(id, Stream.concat(outcome.problems().stream(), withoutAgent.stream()).limit(WorkloadPlan.PROBLEMS_MAX).toList());
     if (outcome.again() && !outcome.problems().isEmpty()) {
       LOG.log(Level.WARNING, "{0}: cannot set up the users of all workloads, trying again: {1}", new Object[] {id, outcome.problems()});
     }
-    Duration pause = outcome.more() && !outcome.again() ? AT_ONCE : unit.pause(outcome.again());
+    Duration pause = outcome.more() && !outcome.again() ? AT_ONCE : restoreStep(cluster).isPresent() ? FIRST_PAUSE : unit.pause(outcome.again());
     boolean repairIsSooner = !withoutAgent.isEmpty() && AgentRepair.INTERVAL.compareTo(pause) < 0;
     return UpdateControl.<KvorumCluster>noUpdate().rescheduleAfter(repairIsSooner ? AgentRepair.INTERVAL : pause);
+  }
+
+  /** Whether an update of the cluster starts a pass. Of its status, only a restore does. */
+  public static boolean matters(KvorumCluster now, KvorumCluster before) {
+    return !Objects.equals(now.getMetadata().getGeneration(), before.getMetadata().getGeneration()) || !restoreStep(now).equals(restoreStep(before));
+  }
+
+  /** From the stop on, a restored member may run. Its clients wait until a pass has removed the revoked users and passwords of its backup. */
+  private static Optional<String> restoreStep(KvorumCluster cluster) {
+    return Optional.ofNullable(cluster.known().currentAction())
+        .filter(action -> action.type() == CurrentAction.Type.RESTORE_IN_PLACE && !RestoreInPlace.isPreparing(action)).map(CurrentAction::step);
   }
 
   /** Clusters end without a word to those who hold no finalizer. */
@@ -120,6 +135,7 @@ public final class WorkloadReconciler implements Reconciler<KvorumCluster> {
       if (gone != null) {
         shared.workloadProblems(id, List.of());
         shared.credentials(id, Optional.empty());
+        shared.usersReconciledIn(id, 0);
         gone.runtime.close();
       }
     }

@@ -137,7 +137,7 @@ public final class OperatorProcess {
         new WorkloadReconciler(
             workloads, users, id -> new WorkloadRuntime(installation, workloads, users, settings.namespaces(), new ClusterRef(id.getNamespace().orElseThrow(), id.getName())),
             () -> new AgentRepair(evictions, settings.repairsAgents()), informers),
-        override -> watch(override, settings));
+        override -> watch(override, settings).withOnUpdateFilter(WorkloadReconciler::matters));
     made.register(
         new AgentSecretReconciler(new OrphanedSecrets(client, clock), informers), override -> watch(override, settings).withReconciliationMaxInterval(LOOK_AT_ORPHANS));
     if (!settings.webhookService().isEmpty()) {

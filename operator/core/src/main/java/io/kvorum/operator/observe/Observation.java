@@ -72,7 +72,8 @@ public record Observation(
   public Observation withCertificates(Certificates certificates) {
     Facts changed = new Facts(
         facts.templateHash, facts.templateByUser, facts.configHash, facts.configPublished, facts.missingSecrets, certificates, facts.holdsLease,
-        facts.fleetRollouts, facts.namespaceEnds, facts.workloadProblems, facts.turn, facts.storageClassMissing, facts.credentials, facts.podRejection);
+        facts.fleetRollouts, facts.namespaceEnds, facts.workloadProblems, facts.turn, facts.storageClassMissing, facts.credentials, facts.podRejection,
+        facts.usersOutdated);
     return new Observation(at, cluster, members, pods, claims, nodes, operations, data, backups, store, changed, inventory, work, placement, trial);
   }
 
@@ -271,11 +272,12 @@ public record Observation(
    * @param workloadProblems why workloads that ask for an agent do not get all that they need
    * @param turn whose roll is waited for before the members take over the image repository that is now the installation's; empty when they run from it, or may
    * @param storageClassMissing a member needs a volume of the storage class that the specification names, and there is no such StorageClass
+   * @param usersOutdated the users of workloads and KvorumUsers have not been reconciled with the store that has the present cluster ID
    */
   public record Facts(
       String templateHash, boolean templateByUser, String configHash, boolean configPublished, List<String> missingSecrets, Certificates certificates, boolean holdsLease,
       int fleetRollouts, boolean namespaceEnds, List<String> workloadProblems, String turn, boolean storageClassMissing, Optional<CredentialsReport> credentials,
-      Optional<String> podRejection) {
+      Optional<String> podRejection, boolean usersOutdated) {
     public Facts {
       missingSecrets = List.copyOf(missingSecrets);
       workloadProblems = List.copyOf(workloadProblems);
@@ -285,7 +287,7 @@ public record Observation(
     public Facts(
         String templateHash, boolean templateByUser, String configHash, boolean configPublished, List<String> missingSecrets, Certificates certificates,
         boolean holdsLease, int fleetRollouts, boolean namespaceEnds, List<String> workloadProblems) {
-      this(templateHash, templateByUser, configHash, configPublished, missingSecrets, certificates, holdsLease, fleetRollouts, namespaceEnds, workloadProblems, "", false, Optional.empty(), Optional.empty());
+      this(templateHash, templateByUser, configHash, configPublished, missingSecrets, certificates, holdsLease, fleetRollouts, namespaceEnds, workloadProblems, "", false, Optional.empty(), Optional.empty(), false);
     }
 
     /** In a namespace that stays. */

@@ -236,7 +236,7 @@ final class Scene {
         new StoreState(
             present(one -> one.answer), listKnown && !list.isEmpty() ? Optional.of(new MemberList(CLUSTER, list)) : Optional.empty(), alarms, auth,
             comparison, failures, standby, quotas, MemberIdentity.disagreement(identities)),
-        new Observation.Facts(template, templateByUser, config, true, missingSecrets, certificates, lease, 0, namespaceEnds, workloadProblems, turn, storageClassMissing, credentials, podRejection));
+        new Observation.Facts(template, templateByUser, config, true, missingSecrets, certificates, lease, 0, namespaceEnds, workloadProblems, turn, storageClassMissing, credentials, podRejection, false));
   }
 
   private String clusterId() {

@@ -159,6 +159,9 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
 
   /** Why no backup can be restored, empty if they can. */
   String unreadableBackups = "";
+
+  /** Whether the reconcile of the users is behind. */
+  boolean usersOutdated;
   /** What the members report on their metrics ports. */
   final Map<String, ProgressReport> progress = new HashMap<>();
 
@@ -313,7 +316,7 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
     return new Observation(
         now, cluster, List.copyOf(members.values()), podStates, claimStates, List.copyOf(nodes.values()), open, data, new Observation.Backups(List.copyOf(backups.values()), backupOperator.map(model -> model.schedule).stream().toList()), StoreState.UNKNOWN,
         new Observation.Facts(template, true, config, true, List.of(), Certificates.NONE, true, 0, false, List.of(), "", false, Optional.empty(),
-            Optional.of("no RuntimeClass").filter(_ -> template.equals(rejectedTemplate))), inventory())
+            Optional.of("no RuntimeClass").filter(_ -> template.equals(rejectedTemplate)), usersOutdated), inventory())
         .withPlacement(scheduler.map(ModelScheduler::observe).orElse(Placement.NONE));
   }
 

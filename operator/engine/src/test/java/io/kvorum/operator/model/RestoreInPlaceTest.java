@@ -118,6 +118,22 @@ class RestoreInPlaceTest {
   }
 
   @Test
+  void clientsWaitUntilTheBackupsRevokedUsersAreRemoved() {
+    world.usersOutdated = true;
+    awaitStep("Discard");
+    assertThat(history.until(10, () -> world.pods.get(RESTORED).serves)).isFalse();
+    world.usersOutdated = false;
+    assertThat(history.until(2, () -> world.pods.get(RESTORED).serves)).isTrue();
+  }
+
+  @Test
+  void usersThatCannotBeReconciledDoNotKeepClientsAway() {
+    world.usersOutdated = true;
+    awaitStep("Discard");
+    assertThat(history.until(35, () -> world.pods.get(RESTORED).serves)).isTrue();
+  }
+
+  @Test
   void itDoesNotWaitForAnUnreachableNode() {
     cutOff("c-2");
     assertThat(history.until(60, () -> restore().step().equals("Grow")))

@@ -52,7 +52,7 @@ import java.util.stream.LongStream;
  *       node may still run, which is harmless as long as those are a minority.
  *   <li>Start: the new member starts on its data, outside the client Service. When it leads, its
  *       cluster ID is recorded.
- *   <li>Discard: it gets clients. The old members and their PVCs are deleted, except for the former
+ *   <li>Discard: it gets clients once its users are up to date. The old members and their PVCs are deleted, except for the former
  *       leader's PVC. Then the cluster grows, and {@link Aftermath} takes a backup.
  * </ol>
  *
@@ -78,6 +78,9 @@ public final class RestoreInPlace implements Procedure {
 
   /** The cluster is down while the new member starts, so that may stall only for this long. */
   private static final Duration START_PATIENCE = Duration.ofMinutes(5);
+
+  /** Clients wait this long at most until the backup's revoked credentials are removed. */
+  private static final Duration USERS_PATIENCE = Duration.ofSeconds(30);
 
   /** The reasons for which a pod waits that no retry removes. */
   private static final Set<String> PERMANENT =
@@ -519,6 +522,13 @@ public final class RestoreInPlace implements Procedure {
 
   private static void discard(
       Situation situation, CurrentAction action, Optional<KvorumOperation> operation, Draft draft) {
+    if (situation.facts().usersOutdated()
+        && situation.authAsWanted()
+        && situation.since(action.stepSince()).compareTo(USERS_PATIENCE) < 0) {
+      show("removing the users and passwords that were revoked after the backup", draft);
+      draft.requeue(Draft.PROMPT);
+      return;
+    }
     show("deleting the old members", draft);
     boolean awaitsClients =
         situation

@@ -70,6 +70,9 @@ public interface Caches {
   /** What the last reconcile of this cluster's users has found about inherited ones. */
   Optional<CredentialsReport> credentials(String namespace, String cluster);
 
+  /** The cluster ID of the store whose users the last reconcile has brought up to date, or 0. */
+  long usersReconciledIn(String namespace, String cluster);
+
   /** All clusters that this operator looks after. */
   List<KvorumCluster> clusters();
 }

@@ -315,7 +315,8 @@ public final class KubernetesRuntime implements ClusterRuntime {
         cluster.getMetadata().getDeletionTimestamp() != null && BackupObjects.namespaceEnds(client, target.namespace()),
         installation.caches().workloadProblems(target.namespace(), target.name()), rollouts.waitReason(), storageClasses.missing(cluster, members, claims),
         installation.caches().credentials(target.namespace(), target.name()),
-        podRejection(pods.stream().filter(pod -> outdatedPods.contains(pod.getMetadata().getName())).toList()));
+        podRejection(pods.stream().filter(pod -> outdatedPods.contains(pod.getMetadata().getName())).toList()),
+        cluster.getSpec().wantsAuth() && !Api.id(installation.caches().usersReconciledIn(target.namespace(), target.name())).equals(cluster.known().clusterID()));
   }
 
   private Optional<String> podRejection(List<Pod> replaced) {

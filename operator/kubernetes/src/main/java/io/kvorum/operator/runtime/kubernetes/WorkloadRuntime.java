@@ -102,6 +102,7 @@ public final class WorkloadRuntime implements AutoCloseable {
   private List<Object> accessSources = List.of();
 
   private boolean knowsClientCas;
+  private long storeId;
   private Instant plannedAt = Instant.EPOCH;
   private Optional<CredentialsReport> credentials = Optional.empty();
 
@@ -163,6 +164,7 @@ public final class WorkloadRuntime implements AutoCloseable {
     List<String> failures = new ArrayList<>();
     credentials = cluster.readOnlyStandby() ? Optional.of(CredentialsReport.NOT_READ) : Optional.empty();
     ClusterFacts facts = facts(failures);
+    storeId = facts.store().map(Users::clusterId).orElse(0L);
     Instant now = installation.clock().instant();
     boolean noUsers = cached.isPresent() && kvorumUsers.filter(runtime -> runtime.hasUsers(facts, endpoints)).isEmpty();
     List<Object> inputs = List.of(cluster, facts.store(), versions(cached.orElse(List.of())), versions(caches.agentPods(ref)), versions(caches.agentSecrets(ref)));
@@ -209,6 +211,11 @@ public final class WorkloadRuntime implements AutoCloseable {
             .collect(Collectors.toSet());
     Iterable<Pod> others = () -> Stream.concat(caches.agentPods().stream(), installation.caches().pods().stream()).iterator();
     return new AgentRepair.Observed(cluster, pods, others, withSecret, now);
+  }
+
+  /** Returns the cluster ID of the store whose users the last pass has read, or 0. */
+  public long storeId() {
+    return storeId;
   }
 
   /** What the condition CredentialsKept should say; empty while that is not known. */

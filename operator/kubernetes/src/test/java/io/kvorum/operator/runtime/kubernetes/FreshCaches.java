@@ -90,6 +90,11 @@ class FreshCaches implements Caches {
   }
 
   @Override
+  public long usersReconciledIn(String namespace, String cluster) {
+    return 0;
+  }
+
+  @Override
   public Optional<CredentialsReport> credentials(String namespace, String cluster) {
     return Optional.empty();
   }
