@@ -73,6 +73,8 @@ final class BackupRun {
   /** Present if this run is the delta that closes a chain. */
   private Optional<Chain> closes = Optional.empty();
 
+  private boolean closing;
+
   private final AtomicLong sentBytes = new AtomicLong();
 
   /**
@@ -119,6 +121,11 @@ final class BackupRun {
       becomeFull(failed.problem());
       return attempts();
     }
+  }
+
+  /** Whether this run has failed while it wrote the delta that closes the previous chain. */
+  boolean failedInClosingDelta() {
+    return closing;
   }
 
   private PublishedBackup attempts() throws IOException {
@@ -346,7 +353,9 @@ final class BackupRun {
     BackupTimes times = earlier.map(history -> claimed.checkedAgainst(history, begun, now, hasLeader)).orElse(claimed);
     Optional<PublishedBackup> end = earlier.filter(settings.continuous).map(history -> history.chains().getLast().getLast());
     if (end.isPresent() && (Hole.opens(end.get().manifest().span(), fromIndex, times.from()) || endsInFuture(end.get(), begun))) {
+      closing = true;
       close(end.get(), running, started, hasLeader);
+      closing = false;
       // A misdated backup must not claim the times that the closing delta has just covered.
       times = Chain.isClearlyAfter(times.from(), now) ? claimed.checkedAgainst(HistoryBackups.containing(repository.backups().backups(), end.get()), begun, now, hasLeader) : times;
     }

@@ -4,6 +4,7 @@ import com.google.gson.JsonObject;
 import io.kvorum.client.ConnectionFlag;
 import io.kvorum.client.ConnectionSettings;
 import io.kvorum.files.FailPoint;
+import io.kvorum.files.FileErrors;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupManifest;
 import io.kvorum.server.backup.repository.HistoryBackups;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -135,7 +137,9 @@ abstract class ClusterBackupCommand extends RepositoryCommand {
     try (Repository repository =
         Repository.openOrCreate(
             objects, destination.key(), compressed, destination.settings(failPoint))) {
+      Predicate<HistoryBackups> closesChain = this::isContinuous;
       while (true) {
+        BackupRun run = null;
         try {
           PublishedBackup backup;
           try (ScratchDirectory temporary = ScratchDirectory.create(scratch, "backup", err)) {
@@ -146,11 +150,12 @@ abstract class ClusterBackupCommand extends RepositoryCommand {
                     name,
                     allowed,
                     compressed,
-                    this::isContinuous,
+                    closesChain,
                     temporary.directory(),
                     err,
                     failPoint);
-            backup = new BackupRun(settings, repository, objects, sources).run();
+            run = new BackupRun(settings, repository, objects, sources);
+            backup = run.run();
           }
           tell(backup);
           JsonObject json = BackupCommand.json(backup);
@@ -159,7 +164,16 @@ abstract class ClusterBackupCommand extends RepositoryCommand {
           followUp.run(repository, backup, json);
           return json;
         } catch (IOException failed) {
-          followUp.recover(repository, sources, failed);
+          try {
+            followUp.recover(repository, sources, failed);
+          } catch (IOException lasting) {
+            if (run == null || !run.failedInClosingDelta() || !FileErrors.isDiskFull(failed)) {
+              throw lasting;
+            }
+            // That delta grows with every write, so no later full backup would succeed either.
+            err.println("backup: the closing delta does not fit; trying again without it");
+            closesChain = _ -> false;
+          }
         }
       }
     }

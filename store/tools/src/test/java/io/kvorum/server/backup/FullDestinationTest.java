@@ -3,6 +3,10 @@ package io.kvorum.server.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
+import io.kvorum.protocol.etcdserverpb.CompactionRequest;
+import io.kvorum.protocol.etcdserverpb.DefragmentRequest;
+import io.kvorum.protocol.etcdserverpb.KVGrpc;
+import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.server.runtime.LoneMember;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -186,6 +190,31 @@ class FullDestinationTest {
     assertThat(operatorsJob(1, "24h").get("reason").getAsString()).isEqualTo("DestinationFull");
     operatorsJob(0, "0");
     assertRestorable(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aFullBackupThatFitsIsTakenWithoutAClosingDeltaThatDoesNot(boolean timer) throws Exception {
+    shell("truncate -s -3M disk/filler");
+    JsonObject before = timer ? run(0, "--keep-last=9") : operatorsJob(0, "0");
+    long revision = 0;
+    for (int i = 0; i < 5; i++) {
+      revision = BackupWorld.put(member.channel, "large", 1_000_000);
+    }
+    KVGrpc.newBlockingStub(member.channel)
+        .compact(CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
+    MaintenanceGrpc.newBlockingStub(member.channel)
+        .defragment(DefragmentRequest.getDefaultInstance());
+    world.environment =
+        Map.of("KVORUM_BACKUP_CLOSE_CHAIN", "true", "KVORUM_BACKUP_GRACE_WHEN_FULL", "0");
+
+    JsonObject result =
+        timer
+            ? run(0, "--keep-last=9")
+            : world.run(0, "backup", "--endpoints=" + member.url, "--scratch=" + scratch);
+
+    assertThat(result.get("holeFromRevision")).isEqualTo(before.get("toRevision"));
+    assertRestorable(5);
   }
 
   @Test
