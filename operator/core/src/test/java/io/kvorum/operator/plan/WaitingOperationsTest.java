@@ -116,19 +116,21 @@ class WaitingOperationsTest {
         .isEqualTo(KvorumOperationStatus.Phase.RUNNING);
   }
 
+  /** If it waited, it would start when the node returns, before the members have a quorum again. */
   @Test
-  void aQuorumRecoveryStopsNoMemberWhileAPodIsOnAnUnreachableNode() {
+  void aQuorumRecoveryIsRejectedWhileAPodIsOnAnUnreachableNode() {
     scene.operations.clear();
     scene.operation("recover", Map.of("recoverQuorum", Map.of("acknowledgeDataLoss", true)));
     scene.dead(1, "").dead(2, "").listKnown = false;
     scene.nodes.computeIfPresent("n2", (_, node) -> Change.down(node));
 
     assertThat(scene.plan().action()).isEmpty();
-    assertThat(statuses().get("recover").phase()).isEqualTo(KvorumOperationStatus.Phase.PENDING);
+    assertThat(statuses().get("recover").phase()).isEqualTo(KvorumOperationStatus.Phase.REJECTED);
     assertThat(statuses().get("recover").message()).contains("c-2", "delete its Node object");
 
     scene.member(2).pod = null;
     assertThat(statuses().get("recover").phase()).isEqualTo(KvorumOperationStatus.Phase.RUNNING);
+    assertThat(statuses().get("recover").message()).endsWith("have stopped: c-0, c-1");
   }
 
   private static String secondsAgo(int seconds) {

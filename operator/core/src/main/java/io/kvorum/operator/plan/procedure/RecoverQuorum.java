@@ -25,6 +25,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * Goes on with one member after a majority was lost for good. The member of the current action is the survivor, once it is chosen.
@@ -58,6 +59,9 @@ public final class RecoverQuorum implements Procedure {
 
   /** Returns why a recovery would fail, as far as that is known before the members are stopped. */
   public static Optional<String> refusal(Situation situation, KvorumOperationSpec.RecoverQuorum request) {
+    if (unreachablePod(situation).isPresent()) {
+      return unreachablePod(situation).map(why -> why + ", and request the recovery again if the quorum stays lost");
+    }
     List<String> candidates = candidates(situation).stream().map(MemberView::name).toList();
     if (candidates.isEmpty()) {
       return Optional.of("no member has readable data; restore a backup instead");
@@ -67,14 +71,18 @@ public final class RecoverQuorum implements Procedure {
   }
 
   /** Says which pod cannot be stopped. Its member may still serve, or come back and restore the quorum. */
-  public static Optional<String> obstacle(Situation situation) {
+  private static Optional<String> unreachablePod(Situation situation) {
     return situation.members().stream().filter(MemberView::unreachable).findFirst().map(member ->
-        "the recovery waits for the pod of " + member.name() + " on an unreachable node; repair that node, or turn it off and delete its Node object");
+        "the pod of " + member.name() + " is on an unreachable node; repair that node, or turn it off and delete its Node object");
+  }
+
+  private static void show(String doing, Draft draft) {
+    draft.progress(Reason.RECOVERING_QUORUM, "quorum recovery: " + doing);
   }
 
   @Override
   public void advance(Situation situation, CurrentAction action, Draft draft) {
-    draft.progress(Reason.RECOVERING_QUORUM, "quorum recovery: " + action.step() + (action.member().isEmpty() ? "" : " " + action.member()));
+    show("choosing the member with the most data", draft);
     draft.current(action);
     boolean undecided = List.of(STOP, INSPECT, COPY).contains(action.step());
     boolean late = operation(situation, action)
@@ -100,7 +108,8 @@ public final class RecoverQuorum implements Procedure {
       inspect(situation, Steps.to(action, INSPECT, situation.at()), draft);
       return;
     }
-    obstacle(situation).ifPresent(draft::explain);
+    show("waiting until these pods have stopped: " + situation.observation().pods().stream().map(PodState::member).sorted().collect(Collectors.joining(", ")), draft);
+    unreachablePod(situation).ifPresent(draft::explain);
     situation.observation().pods().stream().filter(pod -> !pod.terminating()).findFirst().ifPresent(pod -> {
       draft.current(Steps.issue(action));
       draft.act(new Action.DeletePod(pod.member(), pod.uid(), "QuorumRecovery"));
@@ -163,6 +172,7 @@ public final class RecoverQuorum implements Procedure {
   }
 
   private void copy(Situation situation, CurrentAction action, Draft draft) {
+    show("copying the PVC of " + action.member(), draft);
     draft.current(action);
     Optional<MemberView> survivor = situation.member(action.member()).filter(member -> !member.volumeLost());
     if (survivor.isEmpty()) {
@@ -178,6 +188,7 @@ public final class RecoverQuorum implements Procedure {
   }
 
   private void force(Situation situation, CurrentAction action, Draft draft) {
+    show("waiting until " + action.member() + " leads alone", draft);
     Optional<MemberView> survivor = situation.member(action.member());
     if (survivor.isEmpty() || survivor.get().volumeLost()) {
       fail(situation, action, draft, action.member() + " has lost its volume; its copy is kept");
@@ -204,6 +215,7 @@ public final class RecoverQuorum implements Procedure {
   }
 
   private void settle(Situation situation, CurrentAction action, Draft draft) {
+    show("waiting until " + action.member() + " has restarted without the force", draft);
     MemberView member = situation.member(action.member()).orElse(null);
     if (member == null) {
       fail(situation, action, draft, action.member() + " no longer exists");
@@ -226,6 +238,7 @@ public final class RecoverQuorum implements Procedure {
   }
 
   private void discard(Situation situation, CurrentAction action, Draft draft) {
+    show("deleting the members other than " + action.member(), draft);
     draft.current(action);
     Optional<MemberView> other = situation.members().stream().filter(member -> !member.name().equals(action.member())).findFirst();
     if (other.isPresent()) {

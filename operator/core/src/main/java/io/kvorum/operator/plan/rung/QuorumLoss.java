@@ -18,11 +18,7 @@ import io.kvorum.operator.plan.RestartOrder;
 import io.kvorum.operator.plan.RevisionTrials;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.VolumeGrowth;
-import io.kvorum.operator.plan.procedure.RecoverQuorum;
 import io.kvorum.operator.plan.procedure.RestoreInPlace;
-import io.kvorum.operator.plan.task.RecoverQuorumTask;
-import io.kvorum.operator.plan.task.Task;
-import io.kvorum.operator.plan.task.Tasks;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -81,9 +77,6 @@ public final class QuorumLoss implements Rung {
         waking ? Reason.WAKING : Reason.FROZEN,
         waking ? "starting the members"
             : kind == Kind.UNOBSERVABLE ? unobservable(situation) : "quorum is not available: " + kind.name().toLowerCase(Locale.ROOT));
-    if (Tasks.waiting(situation, Task.Lane.MEMBERS).stream().anyMatch(RecoverQuorumTask.class::isInstance)) {
-      RecoverQuorum.obstacle(situation).ifPresent(draft::explain);
-    }
     situation.observation().trial().filter(trial -> !trial.forced()).ifPresent(trial -> draft.explain(!trial.failure().isEmpty() ? trial.failure() : trial.member().isEmpty()
         ? "a change of the spec is held back; revert it unless it is the remedy, for which the condition " + RevisionTrials.CONDITION + " says how to force it"
         : trial.member() + " tries a change of the spec, so correct or revert that change if the member does not start"));

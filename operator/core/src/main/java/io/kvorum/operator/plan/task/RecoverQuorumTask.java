@@ -70,9 +70,6 @@ public record RecoverQuorumTask(
 
   @Override
   public boolean advance(Situation situation, Draft draft) {
-    if (RecoverQuorum.obstacle(situation).isPresent()) {
-      return false;
-    }
     CurrentAction action =
         Steps.begin(
             Type.RECOVER_QUORUM,
