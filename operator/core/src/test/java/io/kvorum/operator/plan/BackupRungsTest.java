@@ -20,6 +20,7 @@ import io.kvorum.operator.crd.StandbyStatus;
 import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.model.Specs;
+import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.RestoreSources;
 import io.kvorum.operator.observe.StoreState.ActiveAlarm;
 import io.kvorum.operator.plan.Plan.Reason;
@@ -241,6 +242,23 @@ class BackupRungsTest {
     assertThat(current.type()).isEqualTo(CurrentAction.Type.RESTORE_IN_PLACE);
     assertThat(current.target()).as("the leader's volume is kept").isEqualTo("c-0");
     assertThat(current.term()).isEqualTo(4000);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, delete the pod of a follower", "true, stops writes until the restore ends"})
+  void aRestoreWithoutRoomAdvisesDeletingAPodOnlyIfTheQuorumRemains(boolean oneIsDown, String advice) {
+    Scene scene = scene(3);
+    scene.backup("b", ended("Verified", Duration.ofHours(1), 99));
+    Plan begun = operate(scene, Map.of("clusterRef", "c", "restoreInPlace", Map.of("backupRef", "b", "acknowledgeDataLoss", true)));
+    scene.current(Steps.about(begun.currentAction().orElseThrow(), "c-3", "Fill", Scene.NOW));
+    Scene.One restored = scene.add(3, true);
+    restored.answer = null;
+    restored.listed = null;
+    restored.pod = new Observation.PodState("c-3", "uid-3", Scene.NOW, scene.template, "0.1.0", false, false, false, "", "Unschedulable: no room", 0, false, false, "Unschedulable");
+    if (oneIsDown) {
+      scene.dead(2, "");
+    }
+    assertThat(scene.plan().progress().message()).contains(advice);
   }
 
   @Test

@@ -400,9 +400,13 @@ public final class RestoreInPlace implements Procedure {
       warnOfUncertainTime(member, draft);
       backUp(situation, Steps.to(action, BACKUP, situation.at()), member, operation, draft);
     } else if (pod.unschedulable()) {
+      boolean spare = situation.healthyVoters().size() > Situation.quorum(situation.voterCount());
       draft.explain(
-          "if no node has room, delete the pod of a follower, which is not created again"
-              + " meanwhile");
+          spare
+              ? "if no node has room, delete the pod of a follower, which is not created again"
+                  + " meanwhile"
+              : "if no node has room, add one; deleting a member's pod instead stops writes until"
+                  + " the restore ends");
     }
   }
 
