@@ -295,8 +295,7 @@ public final class AgentRepair {
   private static Optional<String> doubt(Pod next, List<Pod> siblings, Observed seen) {
     if (!Injection.present(next)) {
       return Optional.of(
-          "a new pod would get no agent either; see the pod's Event InjectionMissing, and check"
-              + " that the API server reaches the webhook");
+          "a new pod would get no agent either; the pod's Event InjectionMissing names the cause");
     }
     if (faulty(siblings, seen.now()).stream().anyMatch(pod -> AgentState.sameAgent(pod, next))) {
       return Optional.of(
