@@ -41,6 +41,9 @@ public final class History {
   private int crashAt = -1;
   private Plan last;
 
+  /** The largest storage.size so far. A PVC keeps its size when that field is lowered. */
+  private long largestSize;
+
   public History(long seed) {
     this(seed, 0);
   }
@@ -78,6 +81,7 @@ public final class History {
 
   /** So many seconds and one pass, which may die anywhere. */
   public void pass(int seconds) {
+    largestSize = Math.max(largestSize, world.cluster.getSpec().storage().bytes());
     world.tick(seconds);
     try {
       ClusterEngine.Outcome outcome = engine.pass();
@@ -132,7 +136,7 @@ public final class History {
     boolean ready = status != null && status.condition("Ready").map(condition -> condition.status() == Condition.Status.TRUE).orElse(false);
     return ready && status.currentAction() == null && last.action().isEmpty() && world.members.size() == world.cluster.getSpec().replicas()
         && world.members.values().stream().noneMatch(member -> member.getMetadata().getDeletionTimestamp() != null)
-        && world.claims.values().stream().allMatch(claim -> claim.requested == world.cluster.getSpec().storage().bytes())
+        && world.claims.values().stream().allMatch(claim -> claim.requested >= world.cluster.getSpec().storage().bytes() && claim.requested <= largestSize)
         && world.claims.values().stream().noneMatch(claim -> claim.terminating || claim.volumeTerminating || world.otherClass(claim))
         && world.claims.size() == world.members.size()
         && world.pods.values().stream().allMatch(pod -> pod.serves && pod.hash.equals(world.template))
