@@ -169,7 +169,7 @@ public final class LogAgreement {
     long lostTerm = copy.nowMillis() > term ? copy.nowMillis() : term + TERM_STEP;
     try (copy) {
       copy.replace(known.get().commits());
-      copy.write(state.withLostTerm(lostTerm), known.get().mark());
+      copy.writeRepaired(state.withLostTerm(lostTerm), known.get().mark());
     }
     return true;
   }

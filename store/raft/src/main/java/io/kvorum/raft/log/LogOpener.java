@@ -154,9 +154,9 @@ final class LogOpener {
     // The copy comes first, because the new file hides that the end of the log was lost.
     if (lostEnd && !replacesFile) {
       // Until that file exists, only the terms in the copy show which entries of the old files were replaced.
-      copy.write(named.state().withLostTerm(lostTerm), named.mark());
+      copy.writeRepaired(named.state().withLostTerm(lostTerm), named.mark());
     } else {
-      copy.write(
+      copy.writeRepaired(
           new StateCopy.State(state.term(), state.vote(), lostTerm, sequence, header.tag(), fileBytes, tail.termStarts()),
           new StateCopy.Mark(SegmentHeader.BYTES, tail.lastIndex(), commit));
     }

@@ -245,8 +245,23 @@ final class StateCopy implements Closeable {
   void write(State state, Mark mark) throws IOException {
     if (state.equals(written)) {
       file.write(encode(mark, bootId), 0);
-      return;
+    } else {
+      writeFrom(0, state, mark);
     }
+  }
+
+  /**
+   * As {@link #write}, for a WAL that is damaged or too old. The present mark may be the only
+   * evidence of that, and is void without its state. So it stays until the new state is durable.
+   */
+  void writeRepaired(State state, Mark mark) throws IOException {
+    writeFrom(COMMITS_AT, state, mark);
+    file.write(encode(mark, bootId), 0);
+    file.force();
+  }
+
+  /** Writes and fsyncs the file from this offset on. */
+  private void writeFrom(int from, State state, Mark mark) throws IOException {
     int end = STATE_AT + STATE_FIXED_BYTES + 16 * state.terms.size();
     ByteBuffer out = ByteBuffer.allocate(Math.max(end, FILE_BYTES_MIN));
     out.position(STATE_AT + 4).putInt(state.terms.size()).putLong(MAGIC);
@@ -262,7 +277,7 @@ final class StateCopy implements Closeable {
       if (opens) {
         file = exists() ? disk.open(path, true) : disk.create(path);
       }
-      file.write(encode(out, COMMITS_AT, commits), 0);
+      file.write(encode(out, COMMITS_AT, commits).position(from), from);
     }
     file.force();
     if (opens) {
