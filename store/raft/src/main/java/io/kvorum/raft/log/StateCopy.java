@@ -26,7 +26,8 @@ import java.util.zip.CRC32C;
  * </ul>
  *
  * <p>Both are overwritten in place. An older state must never stand in for a damaged one, because
- * it could lack a vote. A torn state is harmless, because the WAL is intact then.
+ * it could lack a vote. A torn state is harmless while the WAL is intact, so only a repair
+ * writes a new file.
  */
 final class StateCopy implements Closeable {
   private static final long MAGIC = 0x4b564f52554d5331L; // "KVORUMS1"
@@ -245,23 +246,51 @@ final class StateCopy implements Closeable {
   void write(State state, Mark mark) throws IOException {
     if (state.equals(written)) {
       file.write(encode(mark, bootId), 0);
-    } else {
-      writeFrom(0, state, mark);
+      return;
     }
+    ByteBuffer out = encode(state, mark);
+    boolean opens = file == null;
+    synchronized (this) {
+      if (opens) {
+        file = exists() ? disk.open(path, true) : disk.create(path);
+      }
+      file.write(encode(out, COMMITS_AT, commits), 0);
+    }
+    file.force();
+    if (opens) {
+      disk.syncDirectory(path.getParent());
+    }
+    written = state;
   }
 
   /**
-   * As {@link #write}, for a WAL that is damaged or too old. The present mark may be the only
-   * evidence of that, and is void without its state. So it stays until the new state is durable.
+   * Writes the copy of a WAL that is damaged or too old, before the file is open. The present copy
+   * may be the only evidence of that, so it is replaced atomically unless the disk is full.
    */
   void writeRepaired(State state, Mark mark) throws IOException {
-    writeFrom(COMMITS_AT, state, mark);
-    file.write(encode(mark, bootId), 0);
-    file.force();
+    Path next = path.resolveSibling(path.getFileName() + ".new");
+    try {
+      synchronized (this) {
+        file = disk.create(next);
+        file.write(encode(encode(state, mark), COMMITS_AT, commits), 0);
+      }
+      file.force();
+    } catch (IOException e) {
+      if (!FileErrors.isDiskFull(e)) {
+        throw e;
+      }
+      close();
+      disk.delete(next);
+      write(state, mark);
+      return;
+    }
+    disk.rename(next, path);
+    disk.syncDirectory(path.getParent());
+    written = state;
   }
 
-  /** Writes and fsyncs the file from this offset on. */
-  private void writeFrom(int from, State state, Mark mark) throws IOException {
+  /** Returns the whole file, except for the commits. */
+  private ByteBuffer encode(State state, Mark mark) {
     int end = STATE_AT + STATE_FIXED_BYTES + 16 * state.terms.size();
     ByteBuffer out = ByteBuffer.allocate(Math.max(end, FILE_BYTES_MIN));
     out.position(STATE_AT + 4).putInt(state.terms.size()).putLong(MAGIC);
@@ -271,19 +300,7 @@ final class StateCopy implements Closeable {
     out.putLong(mark.offset).putLong(mark.lastIndex).putLong(mark.commit);
     writtenCrc = crc(out, STATE_AT + 4, end);
     out.putInt(STATE_AT, writtenCrc).position(0).put(encode(mark, bootId)).position(0);
-    boolean opens = file == null;
-    CommitMark.encode(out, PLACE_AT, new EntryId(place.boot(), place.inode()));
-    synchronized (this) {
-      if (opens) {
-        file = exists() ? disk.open(path, true) : disk.create(path);
-      }
-      file.write(encode(out, COMMITS_AT, commits).position(from), from);
-    }
-    file.force();
-    if (opens) {
-      disk.syncDirectory(path.getParent());
-    }
-    written = state;
+    return CommitMark.encode(out, PLACE_AT, new EntryId(place.boot(), place.inode()));
   }
 
   /** Writes the last mark, which stays current whatever happens to the machine. */
