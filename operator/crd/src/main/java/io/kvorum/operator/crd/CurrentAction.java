@@ -29,8 +29,8 @@ public record CurrentAction(
     @JsonPropertyDescription("How many times the current step has been attempted.") Integer attempt,
     @JsonPropertyDescription("When the current step started.") @Size(max = 64) String stepSince,
     @JsonPropertyDescription(
-            "During a leadership transfer, the member that should become the leader. While the first"
-                + " member is restored, a hash of spec.bootstrap.")
+            "During a leadership transfer, the member that should become the leader. While the"
+                + " first member is restored, a hash of spec.bootstrap.")
         @Size(max = Api.NAME)
         String target,
     @JsonPropertyDescription(

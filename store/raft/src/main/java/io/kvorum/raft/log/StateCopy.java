@@ -26,8 +26,8 @@ import java.util.zip.CRC32C;
  * </ul>
  *
  * <p>Both are overwritten in place. An older state must never stand in for a damaged one, because
- * it could lack a vote. A torn state is harmless while the WAL is intact, so only a repair
- * writes a new file.
+ * it could lack a vote. A torn state is harmless while the WAL is intact, so only a repair writes a
+ * new file.
  */
 final class StateCopy implements Closeable {
   private static final long MAGIC = 0x4b564f52554d5331L; // "KVORUMS1"

@@ -52,8 +52,9 @@ import java.util.stream.LongStream;
  *       node may still run, which is harmless as long as those are a minority.
  *   <li>Start: the new member starts on its data, outside the client Service. When it leads, its
  *       cluster ID is recorded.
- *   <li>Discard: it gets clients once its users are up to date. The old members and their PVCs are deleted, except for the former
- *       leader's PVC. Then the cluster grows, and {@link Aftermath} takes a backup.
+ *   <li>Discard: it gets clients once its users are up to date. The old members and their PVCs are
+ *       deleted, except for the former leader's PVC. Then the cluster grows, and {@link Aftermath}
+ *       takes a backup.
  * </ol>
  *
  * <p>Before Discard, any failure leads to Undo. That deletes the new member, and old ones that were
