@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
@@ -27,6 +28,8 @@ public final class RepairLog implements MetricSource {
   private static final long WAITING_LOG_INTERVAL_MILLIS = 30_000;
   private static final int UNREPAIRED_SHOWN_MAX = 16;
   private static final int TEXT_CODE_POINTS_MAX = 300;
+  private static final Set<Part> DATABASE_FILES =
+      Set.of(Part.SEGMENT, Part.SIDE_FILE, Part.MANIFEST);
 
   /** The part of the data directory that is damaged. */
   public enum Part {
@@ -169,6 +172,10 @@ public final class RepairLog implements MetricSource {
   private synchronized Repairs finish(Part part, String file, String how, long fetchedBytes) {
     Repair.Builder repair = damageOf(part, file).repair;
     unrepaired.remove(new Key(part, file));
+    if (part == Part.DATABASE) {
+      // The damaged files have been replaced with all others.
+      unrepaired.keySet().removeIf(key -> DATABASE_FILES.contains(key.part));
+    }
     repairsByPart.merge(part, 1L, Long::sum);
     fetchedBytesTotal += fetchedBytes;
     long now = currentTimeMillis.getAsLong();

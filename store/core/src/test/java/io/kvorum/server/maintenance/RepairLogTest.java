@@ -53,6 +53,19 @@ class RepairLogTest {
   }
 
   @Test
+  void aNewDatabaseEndsTheDamageOfItsFilesButNotThatOfTheWal() {
+    RepairLog log = start();
+    log.found(Part.SEGMENT, "1.seg", "missing");
+    log.found(Part.SIDE_FILE, "1.side", "missing");
+    log.found(Part.MANIFEST, "MANIFEST", "missing");
+    log.found(Part.WAL, "1.log", "missing");
+    repair(log, Part.DATABASE, "store");
+    assertThat(log.report().getUnrepairedList())
+        .extracting(Repair::getFile)
+        .containsExactly("1.log");
+  }
+
+  @Test
   void damageIsUnrepairedUntilItsOwnFileIsRepaired() {
     RepairLog log = start();
     log.found(Part.SEGMENT, "1.seg", "first");
