@@ -205,6 +205,9 @@ class FullDestinationTest {
         .compact(CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
     MaintenanceGrpc.newBlockingStub(member.channel)
         .defragment(DefragmentRequest.getDefaultInstance());
+    // The checkpoint at the stop keeps these writes out of the full backup's own log.
+    member.close();
+    member = new LoneMember(temp.resolve("data"));
     world.environment =
         Map.of("KVORUM_BACKUP_CLOSE_CHAIN", "true", "KVORUM_BACKUP_GRACE_WHEN_FULL", "0");
 
@@ -213,6 +216,7 @@ class FullDestinationTest {
             ? run(0, "--keep-last=9")
             : world.run(0, "backup", "--endpoints=" + member.url, "--scratch=" + scratch);
 
+    assertThat(world.err()).contains("the closing delta does not fit");
     assertThat(result.get("holeFromRevision")).isEqualTo(before.get("toRevision"));
     assertRestorable(5);
   }
