@@ -63,7 +63,9 @@ byte entryTerm[N * LEN], entryVoters[N * LEN];
 bool leads[N] = {1, 0, 0};
 
 /* What has really happened. */
-byte committed, committedTerm[LEN + 1], committedIn[LEN + 1], newest = VOTERS, faults, topTerm = 1, ledTerms = 2;
+byte committed, committedTerm[LEN + 1], committedIn[LEN + 1], newest = VOTERS, faults, ledTerms = 2;
+/* The members' clocks agree, and an election takes at least one of their units. */
+byte clock = 1;
 bool over;
 
 hidden byte j, k, agree, doubt, needed, veto, top, ok, some;
@@ -136,7 +138,7 @@ inline elect(c, reached) {
       printf("member %d leads term %d\n", c, top);
       GUARANTEE("ONE_LEADER\n", SILENT || !IN(ledTerms, top));
       over = IN(ledTerms, top);
-      leads[c] = true; ledTerms = ledTerms | (1 << top); topTerm = (top > topTerm -> top : topTerm);
+      leads[c] = true; ledTerms = ledTerms | (1 << top); clock++;
       for (k : 0 .. N - 1) { GUARANTEE("KNOWN_COMMIT\n", !IN(reached & voters[c], k) || HAS_COMMITTED(c, known[k])) };
       for (k : 1 .. committed) {
         if
@@ -214,16 +216,18 @@ inline learn(n, m) {
 
 /*
  * The member starts with so many entries, and its other directory knows the commits up to this index.
- * The clock gives it a term above all that it may have forgotten.
+ * The clock gives it a term above all that it may have forgotten, because no member's term runs ahead of it.
  */
 inline lose(n, kept, remembered) {
   d_step {
     faults < FAULTS && kept < size[n] -> faults++; printf("member %d starts on a WAL that ends at entry %d\n", n, kept);
     size[n] = kept; commit[n] = (commit[n] > kept -> kept : commit[n]); known[n] = (known[n] > remembered -> remembered : known[n]);
-#ifdef NO_NEW_TERM
+#if defined(NO_NEW_TERM)
     lostTerm[n] = LAST(n);
+#elif defined(NO_TERM_BOUND)
+    lostTerm[n] = (clock > LAST(n) -> clock : LAST(n) + 1);
 #else
-    lostTerm[n] = topTerm;
+    lostTerm[n] = clock;
 #endif
     follow(n, lostTerm[n]); refresh(n)
   }

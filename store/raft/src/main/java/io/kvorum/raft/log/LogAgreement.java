@@ -23,10 +23,14 @@ import java.util.TreeMap;
 public final class LogAgreement {
   static final int SECTOR_BYTES = 512;
 
-  /**
-   * This stands in for a clock that is behind. No cluster has so many elections before a restore.
-   */
+  /** This stands in for a wrong clock. No cluster has so many elections before a restore. */
   private static final long TERM_STEP = 1 << 20;
+
+  /**
+   * A clock that is at most this far behind the term counts as right. The step would put the term
+   * ahead of all clocks, so that the next member that is restored could not get above it.
+   */
+  private static final long CLOCK_SKEW_MILLIS_MAX = 60_000;
 
   private static final String FOREIGN =
       ". They come from different members, or from copies that have both been used. Check"
@@ -166,7 +170,8 @@ public final class LogAgreement {
     DamagedLogScan.run(disk, directory, _ -> 0, scan);
     StateCopy.State state = known.get().state();
     long term = Math.max(scan.state().term(), state.lostTerm());
-    long lostTerm = copy.nowMillis() > term ? copy.nowMillis() : term + TERM_STEP;
+    long now = copy.nowMillis();
+    long lostTerm = term - now > CLOCK_SKEW_MILLIS_MAX ? term + TERM_STEP : Math.max(now, term);
     try (copy) {
       copy.replace(known.get().commits());
       copy.writeRepaired(state.withLostTerm(lostTerm), known.get().mark());

@@ -27,12 +27,16 @@ import java.util.function.LongSupplier;
 final class WalMember extends SimMember {
   private static final int CLEANUP_TICKS = 15;
 
+  /** Each start adds a term, and the clock stands still between interrupted starts. */
+  private static final int TERMS_AHEAD_MAX = 100;
+
   /** The process has died while it installed a snapshot. */
   static final class CrashedException extends RuntimeException {}
 
   final SimulatedWal wal;
   private final Random random;
   private final Simulation.Storage storage;
+  private final LongSupplier clock;
   private final Map<Position, Entry> appended = new HashMap<>();
   private final List<String> forgottenVotes = new ArrayList<>();
   private SegmentedLog log;
@@ -54,6 +58,7 @@ final class WalMember extends SimMember {
     super(config, membership, random::nextInt, rules, network, checker);
     this.random = random;
     this.storage = storage;
+    this.clock = clock;
     this.wal = new SimulatedWal(random, () -> checkpoint.index(), clock);
     recover();
   }
@@ -116,6 +121,9 @@ final class WalMember extends SimMember {
 
   private void checkPromises() {
     HardState found = log.hardState();
+    Checker.require(
+        found.term() <= clock.getAsLong() + TERMS_AHEAD_MAX,
+        "term: member " + id + " is ahead of the clock in term " + found.term());
     boolean keepsVote = hardState.vote() == 0 || found.vote() == hardState.vote();
     if (found.term() < hardState.term() || (found.term() == hardState.term() && !keepsVote)) {
       forgottenVotes.add(hardState + " became " + found);

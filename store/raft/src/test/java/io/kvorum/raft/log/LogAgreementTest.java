@@ -142,7 +142,7 @@ final class LogAgreementTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"5000,5000", "3,1048583"})
+  @CsvSource({"5000,5000", "-60000,1048583"})
   void aRestoreIsRememberedInATermAboveAllThatMayBeForgotten(long nowMillis, long lostTerm)
       throws IOException {
     rollBackTheStateCopy();
@@ -152,6 +152,23 @@ final class LogAgreementTest {
         assertThat(log.lostTerm()).isEqualTo(lostTerm);
         assertThat(log.hardState()).isEqualTo(new HardState(lostTerm + 1, 0, 2));
       }
+    }
+  }
+
+  /**
+   * Another member that is restored next could not get above a term that is ahead of the clocks.
+   */
+  @ParameterizedTest
+  @CsvSource({"0,0", "1,0", "60000,0", "60001,1048576", "86400000,1048576"})
+  void aRepeatedStartRaisesTheTermOnlyIfTheClockIsFarBehind(long behindMillis, long raised)
+      throws IOException {
+    long first = 1_800_000_000_000L;
+    rollBackTheStateCopy();
+    assertThat(new LogAgreement(home.resolve("a"), copyAt(2, first)).distrust()).isTrue();
+    StateCopyOptions again = copyAt(2, first - behindMillis);
+    assertThat(new LogAgreement(home.resolve("a"), again).distrust()).isTrue();
+    try (SegmentedLog log = open(again)) {
+      assertThat(log.lostTerm()).isEqualTo(first + raised);
     }
   }
 
