@@ -124,6 +124,7 @@ class RestoreInPlaceTest {
     assertThat(history.until(10, () -> world.pods.get(RESTORED).serves)).isFalse();
     world.usersOutdated = false;
     assertThat(history.until(2, () -> world.pods.get(RESTORED).serves)).isTrue();
+    assertThat(world.events).noneMatch(event -> event.message().contains("may still work"));
   }
 
   @Test
@@ -131,6 +132,10 @@ class RestoreInPlaceTest {
     world.usersOutdated = true;
     awaitStep("Discard");
     assertThat(history.until(35, () -> world.pods.get(RESTORED).serves)).isTrue();
+    assertThat(world.events)
+        .filteredOn(event -> event.message().contains("revoked after the backup may still work"))
+        .singleElement()
+        .matches(event -> event.reason().warning());
   }
 
   @Test

@@ -541,6 +541,14 @@ public final class RestoreInPlace implements Procedure {
             .filter(member -> member.podReady() && !member.pod().orElseThrow().servesClients())
             .isPresent();
     if (awaitsClients && situation.authAsWanted()) {
+      if (situation.facts().usersOutdated()) {
+        draft.event(
+            EventReason.RESTORING,
+            action.member(),
+            "clients reach the restored data before all users are up to date, so credentials that"
+                + " were revoked after the backup may still work; the operator keeps trying, and"
+                + " its log and the KvorumUsers' conditions say what fails");
+      }
       draft.act(new Action.ServeClients(action.member(), true));
       return;
     }
