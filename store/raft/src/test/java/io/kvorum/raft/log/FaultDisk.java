@@ -2,6 +2,7 @@ package io.kvorum.raft.log;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -48,6 +49,7 @@ public final class FaultDisk implements Disk {
   private boolean dead;
   private boolean failForces;
   private long room = Long.MAX_VALUE;
+  private Path fullDirectory;
   private int forces;
   private boolean allocates;
   private long writtenBytes;
@@ -113,6 +115,11 @@ public final class FaultDisk implements Disk {
   /** Bytes that may still be allocated. */
   public synchronized void room(long bytes) {
     room = bytes;
+  }
+
+  /** Lets no file be created in this directory, as on a volume without free inodes. */
+  synchronized void refuseFilesIn(Path directory) {
+    fullDirectory = directory;
   }
 
   /** Whether {@link #allocate} works. The room is taken when the file gets its size. */
@@ -191,6 +198,9 @@ public final class FaultDisk implements Disk {
   @Override
   public synchronized DiskFile create(Path file) throws IOException {
     checkChange();
+    if (fullDirectory != null && fullDirectory.equals(file.getParent())) {
+      throw new FileSystemException(file.toString(), null, "No space left on device");
+    }
     Node node = new Node();
     names.put(file.toString(), node);
     unsyncedNameChanges.add(() -> durableNames.put(file.toString(), node));
