@@ -246,15 +246,20 @@ final class StateCopy implements Closeable {
   void write(State state, Mark mark) throws IOException {
     if (state.equals(written)) {
       file.write(encode(mark, bootId), 0);
-      return;
+    } else {
+      writeFrom(0, state, mark);
     }
+  }
+
+  /** Writes and fsyncs the file from this offset on. */
+  private void writeFrom(int from, State state, Mark mark) throws IOException {
     ByteBuffer out = encode(state, mark);
     boolean opens = file == null;
     synchronized (this) {
       if (opens) {
         file = exists() ? disk.open(path, true) : disk.create(path);
       }
-      file.write(encode(out, COMMITS_AT, commits), 0);
+      file.write(encode(out, COMMITS_AT, commits).position(from), from);
     }
     file.force();
     if (opens) {
@@ -281,7 +286,10 @@ final class StateCopy implements Closeable {
       }
       close();
       disk.delete(next);
-      write(state, mark);
+      // A new mark is void beside the old state, so the old one stays until the state is durable.
+      writeFrom(COMMITS_AT, state, mark);
+      file.write(encode(mark, bootId), 0);
+      file.force();
       return;
     }
     disk.rename(next, path);

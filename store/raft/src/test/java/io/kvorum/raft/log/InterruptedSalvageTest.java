@@ -40,6 +40,24 @@ class InterruptedSalvageTest {
   }
 
   @Test
+  void aPowerCutOnAFullDiskDoesNotTurnTheDamageIntoATornWrite() throws IOException {
+    boolean interrupted = true;
+    for (int changes = 0; interrupted; changes++) {
+      Random random = new Random(changes);
+      for (int cut = 0; cut < POWER_CUTS; cut++) {
+        FaultDisk disk = withADamagedLastRecord(1);
+        disk.refuseFilesIn(COPY.getParent());
+        interrupted = isInterrupted(disk, changes);
+        try (SegmentedLog log = open(disk.crash(random).singleThreaded(), 2)) {
+          assertThat(log.lastIndex() == 2 || log.lostTerm() != 0)
+              .as("after %d changes, the log knows of its last entry", changes)
+              .isTrue();
+        }
+      }
+    }
+  }
+
+  @Test
   void aKillDuringTheSalvageLeavesNoDoubt() throws IOException {
     boolean interrupted = true;
     for (int changes = 0; interrupted; changes++) {
