@@ -169,9 +169,10 @@ public final class LogAgreement {
     LogSalvage scan = new LogSalvage(known.get(), LogOptions.defaults());
     DamagedLogScan.run(disk, directory, _ -> 0, scan);
     StateCopy.State state = known.get().state();
-    long term = Math.max(scan.state().term(), state.lostTerm());
+    long term = scan.state().term();
     long now = copy.nowMillis();
-    long lostTerm = term - now > CLOCK_SKEW_MILLIS_MAX ? term + TERM_STEP : Math.max(now, term);
+    long bound = term - now > CLOCK_SKEW_MILLIS_MAX ? term + TERM_STEP : Math.max(now, term);
+    long lostTerm = Math.max(bound, state.lostTerm());
     try (copy) {
       copy.replace(known.get().commits());
       copy.writeRepaired(state.withLostTerm(lostTerm), known.get().mark());

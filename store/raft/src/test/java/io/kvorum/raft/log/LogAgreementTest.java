@@ -22,6 +22,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Neither intact files that disagree nor a passing error is damage. */
 final class LogAgreementTest {
+  private static final long NOW = 1_800_000_000_000L;
+
   @TempDir Path home;
   private volatile boolean outOfDescriptors;
 
@@ -155,34 +157,35 @@ final class LogAgreementTest {
     }
   }
 
-  /**
-   * Another member that is restored next could not get above a term that is ahead of the clocks.
-   */
+  /** The next member that is restored could not get above a term that is ahead of the clocks. */
   @ParameterizedTest
   @CsvSource({"0,0", "1,0", "60000,0", "60001,1048576", "86400000,1048576"})
-  void aRepeatedStartRaisesTheTermOnlyIfTheClockIsFarBehind(long behindMillis, long raised)
+  void aRestoreRaisesTheTermBeyondTheClockOnlyIfThatIsFarBehind(long behindMillis, long raised)
       throws IOException {
-    long first = 1_800_000_000_000L;
     rollBackTheStateCopy();
-    assertThat(new LogAgreement(home.resolve("a"), copyAt(2, first)).distrust()).isTrue();
-    StateCopyOptions again = copyAt(2, first - behindMillis);
-    assertThat(new LogAgreement(home.resolve("a"), again).distrust()).isTrue();
+    assertThat(new LogAgreement(home.resolve("a"), copyAt(2, NOW - 1)).distrust()).isTrue();
+    open(copyAt(2, NOW - 1)).close();
+    StateCopyOptions again = copyAt(2, NOW - behindMillis);
+    for (int interruptedStart = 0; interruptedStart < 3; interruptedStart++) {
+      assertThat(new LogAgreement(home.resolve("a"), again).distrust()).isTrue();
+    }
     try (SegmentedLog log = open(again)) {
-      assertThat(log.lostTerm()).isEqualTo(first + raised);
+      assertThat(log.lostTerm()).isEqualTo(NOW + raised);
     }
   }
 
-  @Test
-  void aWholeLogThatLacksAnAppliedEntryKnowsThatItsEndIsLost() throws IOException {
+  @ParameterizedTest
+  @ValueSource(longs = {0, NOW})
+  void aWholeLogThatLacksAnAppliedEntryKnowsThatItsEndIsLost(long nowMillis) throws IOException {
     write("a", 1, 1);
     copy(file("a", 1), "older");
     copy("a.state", "older.state");
     write("a", 1, 1);
     copy("older", file("a", 1));
     copy("older.state", "a.state");
-    try (SegmentedLog log = open("a")) {
+    try (SegmentedLog log = open(copyAt(1, nowMillis))) {
       assertThat(log.lostCommit()).isEqualTo(new EntryId(2, 1));
-      assertThat(log.lostTerm()).isEqualTo(1);
+      assertThat(log.lostTerm()).isEqualTo(Math.max(1, nowMillis));
     }
   }
 
