@@ -141,13 +141,14 @@ public final class LogAgreement {
       return Optional.empty();
     }
     StateCopy.Content content = known.get();
-    // An entry is applied only after the mark covers it, so a mark that has lost no write cannot
-    // lag.
-    long applied =
-        content.current() || content.copied() ? CommitMark.read(disk, directory).index() : 0;
+    // The mark covers an entry before that is applied, and before the next batch is written. So a
+    // mark that has lost no write cannot lag.
+    boolean exact = content.current() || content.copied();
+    long applied = exact ? CommitMark.read(disk, directory).index() : 0;
     long marked = content.mark().lastIndex();
     for (Segment file : files.tailMap(content.state().sequence()).values()) {
       if (outdates(file, content)
+          || (exact && hasSecondBatch(file, content))
           || (applied > marked && compare(file, Long.MAX_VALUE, 0).lastIndex >= applied)) {
         return Optional.of(copy.path() + " is older than the WAL file " + file.path());
       }
@@ -282,6 +283,23 @@ public final class LogAgreement {
           return true;
         }
         changedAt = changes(reader, state) ? Math.min(changedAt, at) : changedAt;
+      }
+    }
+    return false;
+  }
+
+  /** Whether the mark's file has entries that were written after an fsync which the mark lacks. */
+  private boolean hasSecondBatch(Segment file, StateCopy.Content content) throws IOException {
+    long marked = content.mark().offset();
+    if (file.sequence() != content.state().sequence()
+        || file.header().tag() != content.state().tag()) {
+      return false;
+    }
+    try (SegmentReader reader = SegmentReader.open(disk, file)) {
+      for (long at = reader.readFrom(marked); at >= 0; at = reader.readFrom(reader.next())) {
+        if (reader.type() == RecordFormat.Type.ENTRIES && reader.forced() > marked) {
+          return true;
+        }
       }
     }
     return false;

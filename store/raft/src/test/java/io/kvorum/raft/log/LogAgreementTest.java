@@ -143,6 +143,27 @@ final class LogAgreementTest {
     assertThat(new LogAgreement(home.resolve("a"), copyAt(2, 0)).olderCopy()).isPresent();
   }
 
+  /** A kill can leave the mark one batch behind. The commit mark has been copied first. */
+  @ParameterizedTest
+  @CsvSource({"1,false", "2,true"})
+  void aMarkThatLagsByTwoBatchesProvesARestore(int batches, boolean restored) throws IOException {
+    try (SegmentedLog log = open(copyAt(1, 0))) {
+      for (long index = 1; index <= 1 + batches; index++) {
+        log.append(new HardState(7, 1, 0), entries(7, index, index, 10));
+        log.sync();
+        if (index == 1) {
+          copy("a.state", "older");
+        }
+      }
+    }
+    copy("older", "a.state");
+    assertThat(new LogAgreement(home.resolve("a"), copyAt(2, 0)).olderCopy().isPresent())
+        .isEqualTo(restored);
+    var rebooted = new StateCopyOptions.Place(2, 1);
+    var afterPowerCut = new StateCopyOptions(home.resolve("a.state"), 2, false, rebooted, 0);
+    assertThat(new LogAgreement(home.resolve("a"), afterPowerCut).olderCopy()).isEmpty();
+  }
+
   @ParameterizedTest
   @CsvSource({"5000,5000", "-60000,1048583"})
   void aRestoreIsRememberedInATermAboveAllThatMayBeForgotten(long nowMillis, long lostTerm)
