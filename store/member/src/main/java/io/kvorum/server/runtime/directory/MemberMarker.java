@@ -160,7 +160,8 @@ public record MemberMarker(Path member) {
               + cluster
               + " "
               + id
-              + "; do not mix the files of different members");
+              + "; do not mix the files of different members. If a start with"
+              + " --force-new-cluster-token was interrupted, repeat it");
     }
   }
 
