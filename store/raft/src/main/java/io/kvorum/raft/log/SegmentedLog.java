@@ -100,7 +100,7 @@ public final class SegmentedLog implements LogView, AutoCloseable {
     this.copy = copy;
     // A log that looks whole can still lack a committed entry, for example if damage was taken for a torn write, or if it was copied file by file.
     long ownTerm = Math.max(state.term(), copy.map(StateCopy::nowMillis).orElse(0L));
-    this.lostTerm = opened.lostTerm() == 0 && !lostCommit().equals(EntryId.NONE) ? Math.max(ownTerm, lostCommit().term()) : opened.lostTerm();
+    this.lostTerm = lostCommit().term() > opened.lostTerm() ? Math.max(ownTerm, lostCommit().term()) : opened.lostTerm();
     this.writtenTerms = tail.termStarts();
     this.damage = opened.damage().orElse(null);
     this.damagedSequence = damage == null ? 0 : writer.segment().sequence() - 1;

@@ -211,6 +211,26 @@ final class LogAgreementTest {
   }
 
   @Test
+  void aLostCommitOfALaterTermRenewsAnEarlierDoubt() throws IOException {
+    rollBackTheStateCopy();
+    assertThat(new LogAgreement(home.resolve("a"), copyAt(2, 5000)).distrust()).isTrue();
+    try (SegmentedLog log = open(copyAt(2, 5000))) {
+      copy(file("a", 1), "older");
+      copy("a.state", "older.state");
+      log.append(new HardState(5002, 1, 2), entries(5002, 3, 3, 10));
+      log.sync();
+      log.committed(3, 5002);
+    }
+    copy("older", file("a", 1));
+    copy("older.state", "a.state");
+    for (long nowMillis : new long[] {NOW, NOW + 1000}) {
+      try (SegmentedLog log = open(copyAt(2, nowMillis))) {
+        assertThat(log.lostTerm()).isEqualTo(NOW);
+      }
+    }
+  }
+
+  @Test
   void anOlderWalDropsTheEntriesThatALaterLeaderHasReplaced() throws IOException {
     try (SegmentedLog log = open("a")) {
       log.append(new HardState(1, 1, 1), entries(1, 1, 4, 10));
