@@ -138,7 +138,8 @@ public final class Draft {
    */
   public void failed() {
     String asked = current.map(CurrentAction::operation).orElse("");
-    all.stream().filter(operation -> operation.getMetadata().getName().equals(asked) && !operations.containsKey(asked))
+    all.stream().filter(operation -> operation.getMetadata().getName().equals(asked))
+        .filter(operation -> operations.getOrDefault(asked, operation.known()).phase() == KvorumOperationStatus.Phase.RUNNING)
         .forEach(operation -> operation(operation, KvorumOperationStatus.Phase.FAILED, "", "failed, see the Events of the cluster"));
     current = Optional.empty();
     memory.lastDisruption(Api.time(at));

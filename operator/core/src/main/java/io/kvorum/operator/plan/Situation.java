@@ -12,6 +12,7 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.crd.KvorumOperation;
+import io.kvorum.operator.crd.KvorumOperationStatus;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.Observation.ClaimState;
 import io.kvorum.operator.observe.Observation.NodeState;
@@ -130,9 +131,15 @@ public final class Situation {
     return idle ? Optional.empty() : Optional.ofNullable(status().currentAction());
   }
 
-  /** Returns the operation that has requested a procedure, unless it has ended or was deleted. */
+  /**
+   * Returns the operation that has requested a procedure, unless it has ended or was deleted. An operation is marked as running before the first action
+   * of its procedure. So a pending one has only taken the name of a recorded procedure's operation, or the operator has crashed before that action.
+   */
   public Optional<KvorumOperation> operationOf(CurrentAction action) {
-    return observation.operations().stream().filter(operation -> operation.getMetadata().getName().equals(action.operation())).findFirst();
+    CurrentAction stored = status().currentAction();
+    boolean recorded = stored != null && stored.type() == action.type() && stored.operation().equals(action.operation());
+    return observation.operations().stream().filter(operation -> operation.getMetadata().getName().equals(action.operation()))
+        .filter(operation -> !recorded || operation.known().phase() != KvorumOperationStatus.Phase.PENDING).findFirst();
   }
 
   /** Returns the same situation as it would be if the running procedure had ended. */

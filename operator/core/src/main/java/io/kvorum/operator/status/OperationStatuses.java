@@ -59,7 +59,7 @@ public final class OperationStatuses {
             KvorumOperationStatusBuilder.builder(before)
                 .observedGeneration(task.operation().getMetadata().getGeneration())
                 .type(task.operation().getSpec().type());
-        if (task.name().equals(running)) {
+        if (task.name().equals(running) && before.phase() == Phase.RUNNING) {
           plan.currentAction()
               .ifPresent(
                   action -> status.step(action.step()).message(doing(situation, plan, action)));

@@ -21,6 +21,8 @@ import io.kvorum.operator.crd.KvorumMemberStatus.Role;
 import io.kvorum.operator.crd.KvorumMemberStatusBuilder;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationSpec;
+import io.kvorum.operator.crd.KvorumOperationStatus;
+import io.kvorum.operator.crd.KvorumOperationStatusBuilder;
 import io.kvorum.operator.crd.MemoryBuilder;
 import io.kvorum.operator.crd.StandbyStatus;
 import io.kvorum.operator.model.Specs;
@@ -169,8 +171,13 @@ final class Scene {
     return this;
   }
 
+  /** Records the procedure, and marks its operation as running, as the reconcile that begins it does. */
   Scene current(CurrentAction action) {
     current = action;
+    operations.stream()
+        .filter(operation -> action != null && operation.getMetadata().getName().equals(action.operation()) && operation.getStatus() == null)
+        .forEach(operation -> operation.setStatus(
+            KvorumOperationStatusBuilder.builder().phase(KvorumOperationStatus.Phase.RUNNING).startedAt(action.startedAt()).build()));
     return this;
   }
 

@@ -3,7 +3,9 @@ package io.kvorum.operator.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.CurrentAction.Type;
+import io.kvorum.operator.crd.CurrentActionBuilder;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
@@ -255,12 +257,38 @@ class TasksTest {
     assertThat(status(scene, "o")).isNull();
   }
 
-  @Test
-  void anOperationWhoseProcedureBeganBeforeACrashDoesNotExpire() {
-    Scene scene = requested("compact");
-    scene.current(scene.plan().currentAction().orElseThrow());
+  @ParameterizedTest
+  @MethodSource("tasks")
+  void aTaskExpiresIfTheOperatorCrashedAfterItHadOnlyRecordedItsProcedure(RecordComponent task) {
+    Scene scene = requested(task, Blocker.NOTHING, 0);
+    scene.plan().currentAction().ifPresent(scene::current);
+    scene.operations.getLast().setStatus(null);
     scene.operations.getLast().getMetadata().setCreationTimestamp("2026-01-01T00:00:00Z");
-    assertThat(status(scene, "o").phase()).isEqualTo(Phase.RUNNING);
+    assertThat(status(scene, "o").step()).isEqualTo("Expired");
+    assertThat(scene.plan().action()).isEmpty();
+    assertThat(scene.plan().currentAction()).isEmpty();
+  }
+
+  @Test
+  void anOperationIsNotStartedByAnEarlierProcedureWithItsName() {
+    Scene scene = requested("compact");
+    CurrentAction begun = scene.plan().currentAction().orElseThrow();
+    for (String outcome : List.of(CurrentAction.DONE, "refused")) {
+      scene.current(CurrentActionBuilder.builder(begun).attempt(3).outcome(outcome).build());
+      scene.operations.getLast().setStatus(null);
+      assertThat(scene.plan().currentAction()).isEmpty();
+      assertThat(status(scene, "o").phase()).isEqualTo(Phase.PENDING);
+      assertThat(status(scene, "o").message()).startsWith("waits ");
+    }
+  }
+
+  @Test
+  void aProcedureThatFailsInItsFirstReconcileFailsItsOperation() {
+    Scene scene = requested("compact");
+    Draft draft = new Draft(scene.situation());
+    Tasks.step(scene.situation(), Task.of(scene.operations.getLast()), draft);
+    draft.failed();
+    assertThat(draft.finish("test").operations().get("o").phase()).isEqualTo(Phase.FAILED);
   }
 
   @ParameterizedTest

@@ -13,6 +13,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Whole procedures, and each once more for every side effect after which the operator dies: the next one finishes what it finds. */
 class CrashPointsTest {
@@ -91,6 +93,17 @@ class CrashPointsTest {
       return () -> history.settled() && history.world.store.clusterId != before
           && operation.getStatus().phase() == KvorumOperationStatus.Phase.SUCCEEDED;
     });
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"transferLeader", "restart", "defragment", "compact", "replaceMember"})
+  void anOperationSucceedsAfterACrashAtItsStart(String task) {
+    for (int point = 1; point <= 12; point++) {
+      run(3, history -> {
+        KvorumOperation operation = history.operation(Map.of(task, task.equals("replaceMember") ? Map.of("member", "c-1") : Map.of()));
+        return () -> history.settled() && operation.known().phase() == KvorumOperationStatus.Phase.SUCCEEDED;
+      }, point);
+    }
   }
 
   private static final Map<String, Object> BACKUP = Map.of("destination", Map.of("s3", Map.of("bucket", "b")));

@@ -157,6 +157,9 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
   /** A member whose process never comes up, empty for none. */
   String neverRuns = "";
 
+  /** A member whose pod for a restore finds no node, empty for none. */
+  String unschedulable = "";
+
   /** Why no backup can be restored, empty if they can. */
   String unreadableBackups = "";
 
@@ -322,10 +325,11 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
 
   private PodState withRestore(PodState state) {
     Pod pod = pods.get(state.member());
-    if (pod.restore.isEmpty() || !(pod.restored || (started(state.member()) && !unreadableBackups.isEmpty()))) {
+    boolean pending = state.member().equals(unschedulable);
+    if (pod.restore.isEmpty() || !(pending || pod.restored || (started(state.member()) && !unreadableBackups.isEmpty()))) {
       return state;
     }
-    String word = pod.restored ? "Restored" : "RestoreFailed";
+    String word = pending ? "Unschedulable" : pod.restored ? "Restored" : "RestoreFailed";
     return new PodState(
         state.member(), pod.uid, pod.created, pod.hash, pod.version, false, false, state.terminating(), pod.node,
         pod.restored ? word : word + ": " + unreadableBackups, 0, false, pod.restored, word);

@@ -3,17 +3,20 @@ package io.kvorum.operator.model;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.operator.crd.CurrentAction;
+import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
 import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.crd.KvorumClusterStatusBuilder;
+import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationStatus;
 import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.observe.Observation.NodeState;
 import io.kvorum.operator.plan.Steps;
 import io.kvorum.operator.plan.procedure.RestoreInPlace;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.BeforeEach;
@@ -115,6 +118,51 @@ class RestoreInPlaceTest {
         .filteredOn(event -> event.message().contains("the restore is undone"))
         .singleElement()
         .matches(event -> event.message().contains("its operation was deleted"));
+  }
+
+  @Test
+  void aRestoreThatTakesTheNameOfARunningOneReadsItsOwnBackup() {
+    KvorumBackup other = history.backup("other");
+    await(() -> other.known().usable());
+    awaitStep("Backup");
+    requestUnderTheSameName("other");
+    await(() -> restore().phase() == Phase.SUCCEEDED);
+    assertThat(world.members).doesNotContainKey(RESTORED);
+    assertThat(restore().message()).contains("restored from KvorumBackup other as c-4");
+  }
+
+  @Test
+  void aRestoreThatTakesTheNameOfTheLastOneShowsItsSteps() {
+    await(() -> restore().phase() == Phase.SUCCEEDED && history.settled());
+    KvorumBackup other = history.backup("other");
+    await(() -> other.known().usable());
+    requestUnderTheSameName("other");
+    List.of("Fill", "Backup", "Stop", "Start", "Grow").forEach(this::awaitStep);
+  }
+
+  private void requestUnderTheSameName(String backup) {
+    String name = world.operations.keySet().iterator().next();
+    KvorumOperation next =
+        history.operation(
+            Map.of("restoreInPlace", Map.of("backupRef", backup, "acknowledgeDataLoss", true)));
+    next.getMetadata().setName(name);
+    world.operations.clear();
+    world.operations.put(name, next);
+  }
+
+  @Test
+  void aPodThatFindsNoNodeDoesNotKeepTheOldMembersDown() {
+    world.neverRuns = RESTORED;
+    world.unschedulable = RESTORED;
+    awaitStep("Fill");
+    world.pods.remove("c-1");
+    assertThat(history.until(30, () -> world.pods.containsKey("c-1")))
+        .as("a follower may make room")
+        .isFalse();
+    world.pods.remove("c-2");
+    assertThat(history.until(30, () -> world.store.upVoters() >= 2))
+        .as(() -> history.tail(30))
+        .isTrue();
   }
 
   @Test

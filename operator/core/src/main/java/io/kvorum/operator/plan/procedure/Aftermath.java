@@ -34,7 +34,9 @@ public final class Aftermath {
 
   /** It waits for that; a crash may have kept that from being written into it, but not into the cluster's status. */
   public static boolean of(Situation situation, KvorumOperation operation) {
-    return operation.known().phase() == Phase.RUNNING
+    // An operation that still replaces the data has only taken the name of the last one.
+    boolean replacing = situation.recovering() && situation.status().currentAction().operation().equals(operation.getMetadata().getName());
+    return operation.known().phase() == Phase.RUNNING && !replacing
         && (operation.getStatus().step().equals(GROW) || situation.status().memory().recovered().equals(operation.getMetadata().getName()));
   }
 

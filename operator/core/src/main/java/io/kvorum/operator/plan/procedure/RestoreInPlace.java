@@ -406,8 +406,7 @@ public final class RestoreInPlace implements Procedure {
           spare
               ? "if no node has room, delete the pod of a follower, which is not created again"
                   + " meanwhile"
-              : "if no node has room, add one; deleting a member's pod instead stops writes until"
-                  + " the restore ends");
+              : "if no node has room, add one; the quorum needs every member that serves");
     }
   }
 
@@ -602,12 +601,12 @@ public final class RestoreInPlace implements Procedure {
     String message = why + "; the cluster keeps its data";
     Optional<KvorumOperation> operation =
         situation.operationOf(action).filter(found -> found.getSpec().restoreInPlace() != null);
+    MemberView member = situation.member(action.member()).orElse(null);
     if (operation.isPresent()) {
       draft.operation(operation.get(), Phase.FAILED, UNDO, message);
-    } else if (!failed.step().equals(UNDO)) {
+    } else if (member != null && !failed.step().equals(UNDO)) {
       draft.event(EventReason.OPERATION_FAILED, "", "the restore is undone, because " + message);
     }
-    MemberView member = situation.member(action.member()).orElse(null);
     if (member == null) {
       draft.failed();
     } else if (member

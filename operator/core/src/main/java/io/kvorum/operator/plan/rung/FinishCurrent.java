@@ -1,7 +1,6 @@
 package io.kvorum.operator.plan.rung;
 
 import io.kvorum.operator.crd.CurrentAction;
-import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
@@ -15,7 +14,6 @@ import io.kvorum.operator.plan.procedure.RemoveMember;
 import io.kvorum.operator.plan.procedure.RestartMember;
 import io.kvorum.operator.plan.procedure.RestoreInPlace;
 import io.kvorum.operator.plan.procedure.TransferLeader;
-import io.kvorum.operator.plan.task.Tasks;
 
 /** Rung 6: what has begun is finished before anything else begins, unless {@link Preemption} ends it. While it waits, work that disturbs nobody may use the pass. */
 public final class FinishCurrent implements Rung {
@@ -28,11 +26,10 @@ public final class FinishCurrent implements Rung {
     }
     CurrentAction action = situation.currentAction().get();
     if (!action.operation().isEmpty() && situation.operationOf(action).isEmpty() && hasDoneNothing(action)) {
-      // The operation was withdrawn while it still showed as pending.
+      // The operation was withdrawn, or it is still pending after a crash, and begins again or expires.
       draft.ended();
       return true;
     }
-    markRunning(situation, action, draft);
     if (Preemption.decide(situation, action, draft)) {
       return true;
     }
@@ -48,12 +45,6 @@ public final class FinishCurrent implements Rung {
       upkeep.act(situation, draft, action.member());
     }
     return true;
-  }
-
-  /** The operator may have crashed after it wrote the procedure, and before it wrote its operation. */
-  static void markRunning(Situation situation, CurrentAction action, Draft draft) {
-    situation.operationOf(action).filter(operation -> operation.known().phase() == Phase.PENDING)
-        .ifPresent(operation -> draft.operation(operation, Phase.RUNNING, Tasks.BEGUN, ""));
   }
 
   private static boolean hasDoneNothing(CurrentAction action) {

@@ -48,7 +48,6 @@ public final class QuorumLoss implements Rung {
   public boolean decide(Situation situation, Draft draft) {
     if (situation.recovering()) {
       CurrentAction recovery = situation.currentAction().orElseThrow();
-      FinishCurrent.markRunning(situation, recovery, draft);
       FinishCurrent.procedure(recovery.type()).advance(situation, recovery, draft);
       draft.current().filter(action -> RestoreInPlace.isPreparing(action) && !draft.acts()).ifPresent(restore -> keepServing(situation, restore.member(), draft));
       return true;
@@ -96,15 +95,12 @@ public final class QuorumLoss implements Rung {
     draft.act(new Action.StartPod(member.name(), member.spec().initialPeers(), member.spec().clusterToken(), StartMode.EXISTING));
   }
 
-  /** Looks after the old members while a restore fills the new one's PVC, unless its pod needs the room of theirs. */
+  /** Looks after the old members while a restore fills the new one's PVC. Its pod may get the room of one that the quorum does not need. */
   private static void keepServing(Situation situation, String newMember, Draft draft) {
-    if (situation.member(newMember).flatMap(MemberView::pod).filter(PodState::unschedulable).isPresent()) {
-      return;
-    }
-    if (situation.quorumAvailable()) {
-      new Upkeep().act(situation, draft, newMember);
-    } else {
+    if (!situation.quorumAvailable()) {
       missingPod(situation).filter(member -> !member.name().equals(newMember)).ifPresent(member -> start(member, draft));
+    } else if (situation.member(newMember).flatMap(MemberView::pod).filter(PodState::unschedulable).isEmpty()) {
+      new Upkeep().act(situation, draft, newMember);
     }
   }
 

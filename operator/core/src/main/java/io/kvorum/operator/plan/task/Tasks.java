@@ -75,17 +75,14 @@ public final class Tasks {
     }
   }
 
-  /** After a crash, an operation can still be pending although its procedure has begun. */
   private static boolean hasExpired(Situation situation, Task task) {
     String created = Api.orEmpty(task.operation().getMetadata().getCreationTimestamp());
-    return !task.started()
-        && !hasProcedure(situation, task)
-        && situation.since(created).compareTo(task.deadline()) > 0;
+    return !task.started() && situation.since(created).compareTo(task.deadline()) > 0;
   }
 
   private static boolean hasProcedure(Situation situation, Task task) {
     CurrentAction action = situation.status().currentAction();
-    return action != null && action.operation().equals(task.name());
+    return task.started() && action != null && action.operation().equals(task.name());
   }
 
   private static String lastStatus(Task task) {
