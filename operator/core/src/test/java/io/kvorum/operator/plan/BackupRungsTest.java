@@ -245,7 +245,7 @@ class BackupRungsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"false, delete the pod of a follower", "true, add one; the quorum needs every member that serves"})
+  @CsvSource({"false, delete the pod of a follower", "true, 'add one, unless the quorum is lost for good'"})
   void aRestoreWithoutRoomAdvisesDeletingAPodOnlyIfTheQuorumRemains(boolean oneIsDown, String advice) {
     Scene scene = scene(3);
     scene.backup("b", ended("Verified", Duration.ofHours(1), 99));

@@ -282,6 +282,30 @@ class TasksTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"verifyBackup", "promote", "follow"})
+  void aParallelTaskWaitsForAnEarlierProcedureWithItsName(String field) {
+    Scene scene = requested(field);
+    scene.current(Steps.outcome(requested("restart").plan().currentAction().orElseThrow(), "no"));
+    scene.operations.getLast().setStatus(null);
+    assertThat(status(scene, "o").phase()).isEqualTo(Phase.PENDING);
+    assertThat(status(scene, "o").message()).startsWith("waits ");
+  }
+
+  @Test
+  void aRepeatedLeaderTransferDoesNotCountAsTheLeadersDefragmentation() {
+    Scene scene = requested("defragment");
+    CurrentAction begun = scene.plan().currentAction().orElseThrow();
+    scene.current(Steps.next(begun, "c-0", List.of("c-1", "c-2"), begun.step(), Scene.NOW));
+    for (int request = 0; request < 2; request++) {
+      assertThat(scene.plan().action()).containsInstanceOf(Action.TransferLeader.class);
+      scene.current(scene.plan().currentAction().orElseThrow());
+    }
+    scene.current(Steps.outcome(scene.plan().currentAction().orElseThrow(), CurrentAction.DONE));
+    assertThat(scene.plan().events()).noneMatch(one -> one.reason() == EventReason.DEFRAGMENTED);
+    assertThat(scene.plan().currentAction()).isPresent();
+  }
+
   @Test
   void aProcedureThatFailsInItsFirstReconcileFailsItsOperation() {
     Scene scene = requested("compact");

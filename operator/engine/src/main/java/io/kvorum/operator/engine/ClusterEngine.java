@@ -165,6 +165,7 @@ public final class ClusterEngine {
     progress.reached("base-applied");
     rootPassword.follow(seen);
     Plan plan = planWithDryRuns(seen);
+    CurrentAction recorded = seen.cluster().known().currentAction();
     KvorumCluster written = write(seen, plan);
     if (plan.action().isEmpty()) {
       if (plan.currentAction().isEmpty()) {
@@ -188,7 +189,8 @@ public final class ClusterEngine {
       announced = Set.copyOf(plan.events());
     }
     progress.reached("acted-" + plan.action().get().getClass().getSimpleName());
-    if (plan.currentAction().isPresent()) {
+    // A procedure clears its outcome when it issues an action. Any other action is that of another rule.
+    if (plan.currentAction().filter(next -> next.outcome().isEmpty() && !next.equals(recorded)).isPresent()) {
       // Without this the next pass would have to issue the action again: it could not tell a crash before it from one after.
       runtime.writeStatus(KvorumResource.withStatus(written, StatusWriter.outcome(written.getStatus(), failure)));
       progress.reached("outcome-written");

@@ -106,6 +106,30 @@ class CrashPointsTest {
     }
   }
 
+  @Test
+  void anotherRulesActionDoesNotReviveTheProcedureOfAnExpiredOperation() {
+    int pending = 0;
+    for (int point = 1; point <= 8; point++) {
+      History history = new History(42, 3);
+      assertThat(history.until(PASSES, () -> history.world.cluster.getStatus() != null && history.settled())).isTrue();
+      history.pass(600);
+      String follower = history.world.store.leads("c-1") ? "c-2" : "c-1";
+      KvorumOperation operation = history.operation(Map.of("replaceMember", Map.of("member", follower)));
+      operation.getMetadata().setCreationTimestamp(history.world.now.toString());
+      history.crashAt(point);
+      history.pass(1);
+      if (history.world.cluster.known().currentAction() != null && operation.known().phase() == KvorumOperationStatus.Phase.PENDING) {
+        pending++;
+        history.world.pods.get("c-0").ended = true;
+        history.pass(7200);
+        assertThat(operation.known().step()).isEqualTo("Expired");
+        assertThat(history.until(PASSES, history::settled)).as(() -> history.tail(40)).isTrue();
+        assertThat(history.world.members).as(() -> history.tail(40)).containsKey(follower);
+      }
+    }
+    assertThat(pending).as("crashes between the two writes").isPositive();
+  }
+
   private static final Map<String, Object> BACKUP = Map.of("destination", Map.of("s3", Map.of("bucket", "b")));
 
   @Test

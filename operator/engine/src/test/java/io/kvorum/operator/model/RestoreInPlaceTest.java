@@ -166,6 +166,17 @@ class RestoreInPlaceTest {
   }
 
   @Test
+  void aPodThatCannotRestoreTheQuorumLeavesItsRoomToTheRestore() {
+    world.neverRuns = RESTORED;
+    world.unschedulable = RESTORED;
+    awaitStep("Fill");
+    world.pods.keySet().removeAll(oldPods.keySet());
+    world.claims.get("c-0").lost = true;
+    world.claims.get("c-1").lost = true;
+    assertThat(history.until(30, () -> world.pods.containsKey("c-2"))).isFalse();
+  }
+
+  @Test
   void clientsWaitUntilTheBackupsRevokedUsersAreRemoved() {
     world.usersOutdated = true;
     awaitStep("Discard");

@@ -60,7 +60,7 @@ public final class Defragment implements Procedure {
 
   /** One step, for other procedures as well. */
   static LeaderTransfer.Result step(Situation situation, CurrentAction action, Draft draft) {
-    if (!action.member().isEmpty() && action.attempt() > 0) {
+    if (!action.member().isEmpty() && action.attempt() > 0 && !ActionParameters.of(action, Handover.class).asked()) {
       if (action.outcome().equals(CurrentAction.RUNNING)) {
         // Waiting for the same call is no further attempt.
         draft.current(Steps.outcome(action, ""));

@@ -406,7 +406,8 @@ public final class RestoreInPlace implements Procedure {
           spare
               ? "if no node has room, delete the pod of a follower, which is not created again"
                   + " meanwhile"
-              : "if no node has room, add one; the quorum needs every member that serves");
+              : "if no node has room, add one, unless the quorum is lost for good; then delete any"
+                  + " old pod");
     }
   }
 

@@ -95,12 +95,16 @@ public final class QuorumLoss implements Rung {
     draft.act(new Action.StartPod(member.name(), member.spec().initialPeers(), member.spec().clusterToken(), StartMode.EXISTING));
   }
 
-  /** Looks after the old members while a restore fills the new one's PVC. Its pod may get the room of one that the quorum does not need. */
+  /** Looks after the old members while a restore fills the new one's PVC. Its pod may get the room of one that no quorum needs. */
   private static void keepServing(Situation situation, String newMember, Draft draft) {
-    if (!situation.quorumAvailable()) {
-      missingPod(situation).filter(member -> !member.name().equals(newMember)).ifPresent(member -> start(member, draft));
-    } else if (situation.member(newMember).flatMap(MemberView::pod).filter(PodState::unschedulable).isEmpty()) {
+    boolean needsRoom = situation.member(newMember).flatMap(MemberView::pod).filter(PodState::unschedulable).isPresent();
+    if (needsRoom && (situation.quorumAvailable() || kind(situation) == Kind.PERMANENT)) {
+      return;
+    }
+    if (situation.quorumAvailable()) {
       new Upkeep().act(situation, draft, newMember);
+    } else {
+      missingPod(situation).filter(member -> !member.name().equals(newMember)).ifPresent(member -> start(member, draft));
     }
   }
 

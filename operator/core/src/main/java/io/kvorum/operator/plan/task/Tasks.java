@@ -81,8 +81,12 @@ public final class Tasks {
   }
 
   private static boolean hasProcedure(Situation situation, Task task) {
+    return task.started() && procedureHasItsName(situation, task);
+  }
+
+  private static boolean procedureHasItsName(Situation situation, Task task) {
     CurrentAction action = situation.status().currentAction();
-    return task.started() && action != null && action.operation().equals(task.name());
+    return action != null && action.operation().equals(task.name());
   }
 
   private static String lastStatus(Task task) {
@@ -93,6 +97,10 @@ public final class Tasks {
   /** Ends the task or takes its next step. It returns false if the task has to wait. */
   public static boolean step(Situation situation, Task task, Draft draft) {
     draft.requeue(Draft.PROMPT);
+    if (task.traits().lane() != Task.Lane.MEMBERS && procedureHasItsName(situation, task)) {
+      // The procedure of a deleted operation would take this one for its own.
+      return false;
+    }
     Optional<String> result = task.result(situation);
     if (result.isPresent()) {
       draft.operation(task.operation(), Phase.SUCCEEDED, "", result.get());
