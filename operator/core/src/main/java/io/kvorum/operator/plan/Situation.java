@@ -136,8 +136,7 @@ public final class Situation {
    * of its procedure. So a pending one has only taken the name of a recorded procedure's operation, or the operator has crashed before that action.
    */
   public Optional<KvorumOperation> operationOf(CurrentAction action) {
-    CurrentAction stored = status().currentAction();
-    boolean recorded = stored != null && stored.type() == action.type() && stored.operation().equals(action.operation());
+    boolean recorded = currentAction().filter(stored -> stored.type() == action.type() && stored.operation().equals(action.operation())).isPresent();
     return observation.operations().stream().filter(operation -> operation.getMetadata().getName().equals(action.operation()))
         .filter(operation -> !recorded || operation.known().phase() != KvorumOperationStatus.Phase.PENDING).findFirst();
   }

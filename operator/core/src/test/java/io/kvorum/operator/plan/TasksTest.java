@@ -269,6 +269,17 @@ class TasksTest {
     assertThat(scene.plan().currentAction()).isEmpty();
   }
 
+  @ParameterizedTest
+  @MethodSource("tasks")
+  void theFirstReconcileAfterSuchACrashStartsTheTask(RecordComponent task) {
+    Scene scene = requested(task, Blocker.NOTHING, 0);
+    Plan interrupted = scene.plan();
+    interrupted.currentAction().ifPresent(scene::current);
+    scene.operations.getLast().setStatus(null);
+    assertThat(status(scene, "o").phase()).isEqualTo(Phase.RUNNING);
+    assertThat(scene.plan().action()).isEqualTo(interrupted.action());
+  }
+
   @Test
   void anOperationIsNotStartedByAnEarlierProcedureWithItsName() {
     Scene scene = requested("compact");

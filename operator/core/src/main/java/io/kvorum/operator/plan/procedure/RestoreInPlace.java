@@ -602,12 +602,12 @@ public final class RestoreInPlace implements Procedure {
     String message = why + "; the cluster keeps its data";
     Optional<KvorumOperation> operation =
         situation.operationOf(action).filter(found -> found.getSpec().restoreInPlace() != null);
-    MemberView member = situation.member(action.member()).orElse(null);
     if (operation.isPresent()) {
       draft.operation(operation.get(), Phase.FAILED, UNDO, message);
-    } else if (member != null && !failed.step().equals(UNDO)) {
+    } else if (!failed.step().equals(UNDO)) {
       draft.event(EventReason.OPERATION_FAILED, "", "the restore is undone, because " + message);
     }
+    MemberView member = situation.member(action.member()).orElse(null);
     if (member == null) {
       draft.failed();
     } else if (member

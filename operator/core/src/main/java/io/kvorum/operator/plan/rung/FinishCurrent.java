@@ -26,7 +26,7 @@ public final class FinishCurrent implements Rung {
     }
     CurrentAction action = situation.currentAction().get();
     if (!action.operation().isEmpty() && situation.operationOf(action).isEmpty() && hasDoneNothing(action)) {
-      // The operation was withdrawn, or it is still pending after a crash, and begins again or expires.
+      // The operation was withdrawn while it still showed as pending.
       draft.ended();
       return true;
     }
@@ -45,6 +45,15 @@ public final class FinishCurrent implements Rung {
       upkeep.act(situation, draft, action.member());
     }
     return true;
+  }
+
+  /** Leaves out a procedure that was only recorded when the operator crashed. Its operation is still pending, and begins again or expires. */
+  static Situation withoutUnstartedProcedure(Situation situation) {
+    boolean unstarted = situation.currentAction()
+        .filter(action -> hasDoneNothing(action) && situation.operationOf(action).isEmpty())
+        .filter(action -> situation.withoutCurrentAction().operationOf(action).isPresent())
+        .filter(action -> action.type() != CurrentAction.Type.RESTORE_IN_PLACE || situation.member(action.member()).isEmpty()).isPresent();
+    return unstarted && situation.facts().holdsLease() ? situation.withoutCurrentAction() : situation;
   }
 
   private static boolean hasDoneNothing(CurrentAction action) {

@@ -69,7 +69,7 @@ public final class Planner {
 
   /** Returns the plan for this observation. */
   public Plan plan(Observation observation) {
-    Situation situation = new Situation(observation);
+    Situation situation = FinishCurrent.withoutUnstartedProcedure(new Situation(observation));
     Plan plan = decide(situation, report(situation));
     Optional<String> refusal = PodStopCheck.refusal(situation, plan);
     if (refusal.isEmpty()) {
