@@ -91,7 +91,10 @@ public final class ChainMarks {
     if (!isName(chain)) {
       return;
     }
-    put(chain, index, clockMillis.getAsLong());
+    long now = clockMillis.getAsLong();
+    // A clock that is behind must not age the chain, and one that was ahead must not keep the WAL for years.
+    long before = marks.stream().filter(mark -> mark.chain.equals(chain)).mapToLong(Mark::heardMillis).max().orElse(now);
+    put(chain, index, Math.clamp(before, now, now + SILENCE_MILLIS));
     expire();
     try {
       writer.execute(this::write);

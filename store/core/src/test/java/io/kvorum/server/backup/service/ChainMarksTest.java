@@ -50,6 +50,23 @@ class ChainMarksTest {
   }
 
   @Test
+  void a_clock_that_is_set_back_does_not_age_a_chain_nor_keep_it_for_years() throws IOException {
+    long right = 1000 * ChainMarks.SILENCE_MILLIS;
+    now = right;
+    ChainMarks marks = marks();
+    marks.set("chain", 1);
+    now -= ChainMarks.SILENCE_MILLIS;
+    marks.set("chain", 2);
+    now = right + ChainMarks.SILENCE_MILLIS;
+    marks.set("other", 3);
+    assertKept("other 3 " + now, "chain 2 " + right);
+
+    now = 1;
+    marks.set("chain", 4);
+    assertThat(Files.readAllLines(temp.resolve("chains"))).contains("chain 4 " + (now + ChainMarks.SILENCE_MILLIS));
+  }
+
+  @Test
   void a_damaged_file_counts_as_empty_and_strange_names_do_not_count() throws IOException {
     Files.writeString(temp.resolve("chains"), "half a li");
     ChainMarks marks = marks();
