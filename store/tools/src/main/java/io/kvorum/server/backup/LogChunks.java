@@ -45,6 +45,8 @@ final class LogChunks {
       entry.writeDelimitedTo(bytes);
       if (entries++ == 0) {
         firstIndex = entry.getIndex();
+      }
+      if (firstMillis == 0) {
         firstMillis = timeMillis;
       }
       lastIndex = entry.getIndex();

@@ -58,13 +58,21 @@ class RestoreTimeTest {
   static void takeBackups() throws Exception {
     BackupWorld world = new BackupWorld(original.resolve("repository"));
     try (LoneMember member = new LoneMember(original.resolve("data"))) {
+      member.awaitFeatureLevel();
       world.run(0, "backup", "--endpoints=" + member.url, "--id=b0");
-      for (int delta = 1; delta <= 3; delta++) {
-        BackupWorld.put(member.channel, "stamped", 1);
-        BackupWorld.put(member.channel, "stamped", 1);
-        world.run(0, "backup", "--endpoints=" + member.url, "--id=b" + delta, "--type=delta");
-      }
+      takeDelta(world, member, "b1");
     }
+    // After the restart, b2 begins with a leader's first entry, which has no time.
+    try (LoneMember member = new LoneMember(original.resolve("data"))) {
+      takeDelta(world, member, "b2");
+      takeDelta(world, member, "b3");
+    }
+  }
+
+  private static void takeDelta(BackupWorld world, LoneMember member, String id) {
+    BackupWorld.put(member.channel, "stamped", 1);
+    BackupWorld.put(member.channel, "stamped", 1);
+    world.run(0, "backup", "--endpoints=" + member.url, "--id=" + id, "--type=delta");
   }
 
   private static Instant at(double seconds) {

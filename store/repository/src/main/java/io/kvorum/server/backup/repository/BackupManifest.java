@@ -164,7 +164,7 @@ public record BackupManifest(
    * @param bytes before compression and encryption
    * @param firstRevision of the state before its first entry
    * @param lastRevision of the state after its last entry
-   * @param firstTime the leader's clock in its first entry
+   * @param firstTime the leader's clock in its first entry that has a time
    * @param lastTime the leader's clock in its last entry
    * @param previousHex of the chunk before it, in this backup or in the nearest one before it in the chain that has any; empty for the first of a chain
    */
