@@ -2477,6 +2477,8 @@ spec:
               rule: "!has(self.config) || self.config.all(k, !k.matches('^(log-level)$') || (self.config[k].matches('^(|(?i)debug|info|warn|warning|error|dpanic|panic|fatal)$')) || (has(oldSelf.config) && k in oldSelf.config && oldSelf.config[k] == self.config[k]))"
             - message: "config.max-learners and config.max-txn-ops must be positive numbers"
               rule: "!has(self.config) || self.config.all(k, !k.matches('^(max-learners|max-txn-ops)$') || (self.config[k].matches('^(|[1-9][0-9]{0,17})$')) || (has(oldSelf.config) && k in oldSelf.config && oldSelf.config[k] == self.config[k]))"
+            - message: "config.auth-legacy-access must be true or false"
+              rule: "!has(self.config) || self.config.all(k, !k.matches('^(auth-legacy-access)$') || (self.config[k].matches('^(|true|false)$')) || (has(oldSelf.config) && k in oldSelf.config && oldSelf.config[k] == self.config[k]))"
             - message: "config.corrupt-check-time must be a duration such as 10m"
               rule: "!has(self.config) || self.config.all(k, !k.matches('^(corrupt-check-time)$') || (self.config[k].matches('^(|[0-9]{1,18}|([0-9]{1,6}([.][0-9]+)?(ns|us|ms|s|m|h))+)$')) || (has(oldSelf.config) && k in oldSelf.config && oldSelf.config[k] == self.config[k]))"
             - message: "config.compact-hash-check-time must be a positive duration such as 1m"

@@ -18,7 +18,7 @@ public final class MemberConfig {
   public static final Set<String> RELOADABLE =
       Set.of(
           "auto-compaction-mode", "auto-compaction-retention", "compact-hash-check-time", "corrupt-check-time", "log-level", "max-learners",
-          "max-txn-ops", "quota-backend-bytes");
+          "max-txn-ops", "quota-backend-bytes", "auth-legacy-access");
 
   private MemberConfig() {}
 

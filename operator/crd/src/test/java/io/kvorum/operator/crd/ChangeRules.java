@@ -179,6 +179,10 @@ final class ChangeRules {
         "config.max-learners and config.max-txn-ops must be positive numbers");
     add(
         spec,
+        changedOptions("auth-legacy-access", valueMatches("true|false")),
+        "config.auth-legacy-access must be true or false");
+    add(
+        spec,
         changedOptions("corrupt-check-time", valueMatches("[0-9]{1,18}|" + DURATION)),
         "config.corrupt-check-time must be a duration such as 10m");
     add(

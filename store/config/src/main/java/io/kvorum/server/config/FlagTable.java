@@ -184,6 +184,7 @@ public final class FlagTable {
     add(AUTH, "auth-token", STRING, "simple", ACTIVE, "Type of authentication token and its options ('simple' or 'jwt').");
     add(AUTH, "bcrypt-cost", UINT, "10", ACTIVE, "Cost of the bcrypt algorithm for hashing passwords, 4 to 31.");
     add(AUTH, "auth-token-ttl", UINT, "300", ACTIVE, "TTL (in seconds) of an auth token.");
+    add(AUTH, "auth-legacy-access", BOOL, "false", ACTIVE, "Let everybody make the calls that etcd served without a login before 3.5.28 and 3.6.9, including compaction.");
   }
 
   private void operation() {

@@ -25,7 +25,7 @@ public record Options(SortedMap<String, String> given) {
       Set.of(
           "auto-compaction-mode", "auto-compaction-retention", "compact-hash-check-time", "corrupt-check-time", "log-level", "max-learners",
           "max-txn-ops", "quota-backend-bytes", "usage-metrics-prefixes", "warning-apply-duration", "warning-unary-request-duration",
-          "fair-share-percent", "fair-shares", "max-lease-keys", "slow-leader-handover", "user-rate-limits");
+          "auth-legacy-access", "fair-share-percent", "fair-shares", "max-lease-keys", "slow-leader-handover", "user-rate-limits");
 
   /** About the command line itself; and what carries a password, which counts at the first start alone and must not be told. */
   private static final Set<String> NO_OPTIONS = Set.of("config-file", "version", "discovery-user", "discovery-password");

@@ -64,6 +64,11 @@ public record ServerConfig(
     return !"false".equals(options.given().get("slow-leader-handover"));
   }
 
+  /** Whether this member admits the calls that older releases of etcd served to everybody. */
+  public boolean admitsLegacyCalls() {
+    return "true".equals(options.given().get("auth-legacy-access"));
+  }
+
   /** Returns the feature levels that --feature-level and --batch-lease-expiries ask for. */
   public List<Integer> requestedFeatureLevels() {
     int level = (int) GoSyntax.integer(options.given().getOrDefault("feature-level", "0"), BigInteger.ZERO, BigInteger.valueOf(Integer.MAX_VALUE));

@@ -146,7 +146,7 @@ public final class AccessInterceptor implements ServerInterceptor {
       return null;
     }
     Caller caller = access.caller();
-    return FOR_USERS.contains(method) ? access.user(caller) : access.admin(caller);
+    return LegacyAccess.waive(caller, FOR_USERS.contains(method) ? access.user(caller) : access.admin(caller));
   }
 
   /** The user that a call's credentials stand for at present; empty if there is none. It needs no context, so interceptors before this one can ask. */

@@ -1,5 +1,6 @@
 package io.kvorum.server.auth;
 
+import io.kvorum.protocol.etcdserverpb.AlarmRequest.AlarmAction;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.protocol.internal.LogRequestHeader;
@@ -25,7 +26,14 @@ public final class ClientProposals implements Proposals {
       completion.failed(caller.refusal().exception());
       return;
     }
-    if (caller == Caller.NOBODY) {
+    if (request.hasAlarm() && request.getAlarm().getAction() != AlarmAction.GET) {
+      // The interceptor sees no request, so it has checked only for a login. Apply refuses what is not waived.
+      LegacyAccess.waive(caller, access.admin(caller));
+    }
+    if (LegacyAccess.waived()) {
+      // Other members may lack the option, and all must apply the entry alike.
+      request.setHeader(LogRequestHeader.newBuilder().setUsername(caller.name()).setOwn(true));
+    } else if (caller == Caller.NOBODY) {
       request.clearHeader();
     } else {
       request.setHeader(LogRequestHeader.newBuilder().setUsername(caller.name()).setAuthRevision(caller.revision()));

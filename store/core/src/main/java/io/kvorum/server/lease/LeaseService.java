@@ -1,6 +1,7 @@
 package io.kvorum.server.lease;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.client.EtcdError;
@@ -21,6 +22,7 @@ import io.kvorum.server.apply.ResponseBudget;
 import io.kvorum.server.apply.ResponseTooLargeException;
 import io.kvorum.server.auth.Access;
 import io.kvorum.server.auth.Caller;
+import io.kvorum.server.auth.LegacyAccess;
 import io.kvorum.server.base.Completion;
 import io.kvorum.server.kernel.Kernel;
 import java.util.Objects;
@@ -69,7 +71,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   /** As in etcd only users get as far as an alarm can refuse. */
   @Override
   public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> answer) {
-    EtcdError refusal = access.user(access.caller());
+    Caller caller = access.caller();
+    EtcdError refusal = caller.refusal() != null ? caller.refusal() : LegacyAccess.waive(caller, access.user(caller));
     if (refusal != null) {
       answer.onError(refusal.exception());
       return;
@@ -88,6 +91,26 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
   @Override
   public void leaseRevoke(LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> answer) {
+    if (!access.enabled() || access.caller() != Caller.NOBODY) {
+      revoke(request, answer);
+      return;
+    }
+    // Older etcd let everybody revoke a lease without keys. A member that lags must not take a lease for such a one.
+    Runnable ifWithoutKeys =
+        Context.current()
+            .wrap(
+                () -> {
+                  boolean hasKeys = lessor.keyAtOrAfter(request.getID(), new byte[0]) != null;
+                  if (hasKeys || LegacyAccess.waive(Caller.NOBODY, EtcdError.USER_NAME_IS_EMPTY) != null) {
+                    answer.onError(EtcdError.USER_NAME_IS_EMPTY.exception());
+                  } else {
+                    revoke(request, answer);
+                  }
+                });
+    kernel.reads().await(Completion.of(_ -> ifWithoutKeys.run(), answer::onError));
+  }
+
+  private void revoke(LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> answer) {
     kernel
         .proposals()
         .propose(
@@ -104,7 +127,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   @Override
   public void leaseTimeToLive(LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> answer) {
     Caller caller = access.caller();
-    EtcdError refusal = access.user(caller);
+    EtcdError refusal = request.getKeys() ? access.user(caller) : LegacyAccess.waive(caller, access.user(caller));
     if (refusal != null) {
       answer.onError(refusal.exception());
       return;
@@ -113,7 +136,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     if (request.getKeys() && !reserved(memory, keyBytes(request.getID()), answer)) {
       return;
     }
-    timeToLive(request, readable(caller, memory, Completion.to(answer)));
+    timeToLive(request, request.getKeys() ? readable(caller, memory, Completion.to(answer)) : Completion.to(answer));
   }
 
   /** Asks the leader, without a check of permissions. */
@@ -165,7 +188,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   @Override
   public void leaseLeases(LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> answer) {
     Caller caller = access.caller();
-    EtcdError refusal = access.admin(caller) == null ? null : mayReadAll(caller);
+    EtcdError refusal = access.admin(caller) == null ? null : LegacyAccess.waive(caller, mayReadAll(caller));
     if (refusal != null) {
       answer.onError(refusal.exception());
       return;
@@ -189,7 +212,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   }
 
   private void renew(LeaseKeepAliveRequest request, boolean mayWait, Completion<LeaseKeepAliveResponse> completion) {
-    EtcdError refusal = access.enabled() ? access.writeLease(access.caller(), request.getID(), lessor) : null;
+    Caller caller = access.caller();
+    EtcdError refusal = LegacyAccess.waive(caller, access.writeLease(caller, request.getID(), lessor));
     if (refusal != null) {
       completion.failed(refusal.exception());
       return;

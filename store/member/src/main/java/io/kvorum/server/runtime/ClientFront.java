@@ -4,6 +4,7 @@ import io.grpc.ServerInterceptor;
 import io.kvorum.client.HistoryId;
 import io.kvorum.raft.node.RaftNode;
 import io.kvorum.server.auth.AccessInterceptor;
+import io.kvorum.server.auth.LegacyAccess;
 import io.kvorum.server.base.MemoryShares;
 import io.kvorum.server.base.ProcessLimits;
 import io.kvorum.server.config.CurrentConfig;
@@ -167,6 +168,9 @@ final class ClientFront {
         InterceptorOrder.FIRST_SEED,
         new FirstSeedInterceptor(
             shared.standby, member.current().get().auth().clientCertificates()));
+    all.put(
+        InterceptorOrder.LEGACY_ACCESS,
+        new LegacyAccess(() -> member.current().get().admitsLegacyCalls()));
     all.put(InterceptorOrder.ACCESS, permissions);
     all.put(
         InterceptorOrder.HISTORY_HEADER,

@@ -46,6 +46,9 @@ enum InterceptorOrder {
    */
   FIRST_SEED,
 
+  /** It marks the calls whose refusal by authentication an option may waive. */
+  LEGACY_ACCESS,
+
   /** Authentication gives the services the identity of the caller. */
   ACCESS,
 

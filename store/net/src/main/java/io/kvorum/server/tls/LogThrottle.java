@@ -8,7 +8,7 @@ import java.util.function.LongSupplier;
  * Keeps the log readable when clients retry: each cause is logged once, and then at most every ten
  * minutes. The 1,000 most recent causes are remembered.
  */
-final class LogThrottle {
+public final class LogThrottle {
   static final long QUIET_NANOS = 600_000_000_000L;
   static final int CAUSES_MAX = 1_000;
 
@@ -28,7 +28,7 @@ final class LogThrottle {
     private long suppressed;
   }
 
-  LogThrottle(LongSupplier nanoTime) {
+  public LogThrottle(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
   }
 
@@ -38,7 +38,7 @@ final class LogThrottle {
    * @return -1 if it must not be logged; otherwise the number of occurrences suppressed since it
    *     was last logged
    */
-  synchronized long record(String cause) {
+  public synchronized long record(String cause) {
     long now = nanoTime.getAsLong();
     Seen before = seen.get(cause);
     if (before == null) {
