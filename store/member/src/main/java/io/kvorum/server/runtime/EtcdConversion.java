@@ -60,7 +60,7 @@ import java.util.function.ToLongFunction;
  *
  * <p>A refusal in any step but the last leaves the directory as it was.
  */
-final class EtcdConversion {
+public final class EtcdConversion {
   private static final Log LOG = Log.of(EtcdConversion.class);
 
   /** Refuses the start if the member could not run, or if etcd responds at one of the URLs. */
@@ -163,8 +163,8 @@ final class EtcdConversion {
             .filter(member -> member.id() != wal.memberId())
             .flatMap(member -> member.peerUrls().stream())
             .toList());
-    requireSpace(files.member(), state.databaseBytes());
-    requireSpace(files.etcdWal(), 0);
+    requireSpace(files.member(), state.databaseBytes(), freeBytes);
+    requireSpace(files.etcdWal(), 0, freeBytes);
     LOG.info(
         "converting the data directory of etcd",
         "data-dir",
@@ -188,12 +188,14 @@ final class EtcdConversion {
     failPoint.reached("convert.step");
     importLog(wal, state, genesis);
     // A member that began without its reserve would reject every write.
-    requireSpace(files.member(), 0);
+    requireSpace(files.member(), 0, freeBytes);
     state.requireUnchanged();
     return genesis;
   }
 
-  private void requireSpace(Path directory, long dataBytes) throws RefusedFileException {
+  /** Refuses a volume that has no space for this much data and for a member's reserve. */
+  public static void requireSpace(Path directory, long dataBytes, ToLongFunction<Path> freeBytes)
+      throws RefusedFileException {
     VolumeBudget volume = VolumeBudget.of(directory);
     long needed = dataBytes + volume.reserveBytes();
     long free = freeBytes.applyAsLong(directory);

@@ -93,7 +93,8 @@ public record EtcdMemberState(
     return value == null || value.length != Long.BYTES ? 0 : ByteBuffer.wrap(value).getLong();
   }
 
-  private static void requireKnownVersion(String version, long index, long term, EtcdWal wal)
+  /** Takes the storage version, which etcd 3.5 leaves empty, and the last applied entry. */
+  public static void requireKnownVersion(String version, long index, long term, EtcdWal wal)
       throws RefusedFileException {
     if (!version.isEmpty() && !version.matches("3\\.[67]\\.\\d+")) {
       throw new RefusedFileException("its storage version " + version + " is unknown");

@@ -56,11 +56,16 @@ public final class EtcdWalDirectory implements AutoCloseable {
    * @throws RefusedFileException if one is locked or missing
    */
   public static EtcdWalDirectory lock(Path path) throws IOException {
+    return open(path, true);
+  }
+
+  /** As {@link #lock}. Without the lock, it opens the files read-only, and etcd may be running. */
+  public static EtcdWalDirectory open(Path path, boolean lock) throws IOException {
     EtcdWalDirectory directory = new EtcdWalDirectory(path);
     try {
       List<Path> found = list(path);
       for (Path file : found) {
-        directory.add(file);
+        directory.add(file, lock);
       }
       for (int i = 1; i < found.size(); i++) {
         if (sequence(found.get(i)) != sequence(found.get(i - 1)) + 1) {
@@ -83,10 +88,11 @@ public final class EtcdWalDirectory implements AutoCloseable {
     return Long.parseUnsignedLong(file.getFileName().toString(), 0, SEQUENCE_DIGITS, 16);
   }
 
-  private void add(Path file) throws IOException {
-    FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE);
+  private void add(Path file, boolean lock) throws IOException {
+    StandardOpenOption access = lock ? StandardOpenOption.WRITE : StandardOpenOption.READ;
+    FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, access);
     channels.add(channel);
-    if (!tryLock(channel)) {
+    if (lock && !tryLock(channel)) {
       throw new RefusedFileException(
           "it is in use by another process (" + file + " is locked); stop etcd first");
     }

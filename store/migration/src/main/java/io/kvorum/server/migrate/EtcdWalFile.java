@@ -71,6 +71,8 @@ final class EtcdWalFile {
    * @return the checksum at the end of this file
    */
   int scan(Optional<Integer> previous, boolean last, Sink sink) throws IOException {
+    // This comes first, so that what a running etcd appends meanwhile does not look like damage.
+    long written = endOfData();
     Frame first =
         frameAt(0)
             .filter(frame -> frame.type() == CHECKSUM && frame.data().isEmpty())
@@ -88,7 +90,6 @@ final class EtcdWalFile {
       newest = next.get();
       sink.accept(newest);
     }
-    long written = endOfData(newest.end());
     if (written > newest.end() && !(last && isTorn(newest.end(), written))) {
       throw damaged(newest.end(), "a record is unreadable or has a wrong checksum");
     }
@@ -133,10 +134,10 @@ final class EtcdWalFile {
     return -length & (FRAME_BYTES - 1);
   }
 
-  /** Returns the offset after the last byte that is not zero, and at least {@code from}. */
-  private long endOfData(long from) throws IOException {
-    for (long end = size; end > from; end -= WINDOW_BYTES) {
-      long start = Math.max(from, end - WINDOW_BYTES);
+  /** Returns the offset after the last byte that is not zero. */
+  private long endOfData() throws IOException {
+    for (long end = size; end > 0; end -= WINDOW_BYTES) {
+      long start = Math.max(0, end - WINDOW_BYTES);
       byte[] bytes = read(start, (int) (end - start));
       for (int i = bytes.length - 1; i >= 0; i--) {
         if (bytes[i] != 0) {
@@ -144,7 +145,7 @@ final class EtcdWalFile {
         }
       }
     }
-    return from;
+    return 0;
   }
 
   private boolean isTorn(long offset, long written) throws IOException {

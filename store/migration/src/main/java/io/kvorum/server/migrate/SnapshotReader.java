@@ -43,6 +43,10 @@ public final class SnapshotReader implements AutoCloseable {
     }
   }
 
+  public SnapshotFile file() {
+    return file;
+  }
+
   public StoredAuth auth() {
     return state.auth();
   }
