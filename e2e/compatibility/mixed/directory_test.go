@@ -21,6 +21,14 @@ func storeKey(t *testing.T, c *local.Cluster, program string) *local.Member {
 	return m
 }
 
+// removeGuards leaves the directory as the first releases wrote it.
+func removeGuards(t *testing.T, m *local.Member) {
+	t.Helper()
+	for _, name := range []string{".touch", "snap", "wal"} {
+		must(t, os.RemoveAll(filepath.Join(m.Dir, "member", name)))
+	}
+}
+
 func TestEtcdRefusesNewImportedAndRestoredDirectories(t *testing.T) {
 	c := newCluster(t, 1)
 	m := storeKey(t, c, *server)
@@ -73,8 +81,7 @@ func TestEtcdDoesNotDeleteASeparateWALDirectory(t *testing.T) {
 func TestDataThatEtcdStartedBesideComesBackAndIsGuarded(t *testing.T) {
 	c := newCluster(t, 1)
 	m := storeKey(t, c, *server)
-	// Earlier releases left no guard.
-	must(t, os.RemoveAll(filepath.Join(m.Dir, "member", ".touch")))
+	removeGuards(t, m)
 	serve(t, c, etcd(), m)
 	must(t, m.Stop(limit))
 
@@ -94,7 +101,7 @@ func TestTheLastCheckpointCanBeExportedAfterEtcdDeletedTheLog(t *testing.T) {
 	wal := filepath.Join(c.Dir, "wal")
 	c.Extra = []string{"--wal-dir", wal}
 	m := storeKey(t, c, *server)
-	must(t, os.RemoveAll(filepath.Join(m.Dir, "member", ".touch")))
+	removeGuards(t, m)
 	must(t, os.RemoveAll(filepath.Join(wal, "kvorum-not-etcd.wal")))
 	serve(t, c, etcd(), m)
 	must(t, m.Stop(limit))

@@ -158,8 +158,14 @@ final class EtcdConversionTest {
             .as("etcd can start, so its files are in place")
             .containsAllEntriesOf(before);
       }
+      assertThat(home.resolve("data/member/snap/db")).as("step %d", step).isNotEmptyFile();
+      if (!walDirectory.equals("wal")) {
+        assertThat(home.resolve("data/member/wal")).as("step %d", step).isNotEmptyDirectory();
+      }
       convert(FailPoint.NONE);
       assertConverted();
+      assertThat(home.resolve("data/member/snap/db")).isNotEmptyFile();
+      assertThat(home.resolve("data/member/wal")).isNotEmptyDirectory();
 
       for (int round = 0; round < (crashed ? 1 : 3); round++) {
         var files = new ConversionFiles(config.dataDir(), config.walDir(), FailPoint.NONE);

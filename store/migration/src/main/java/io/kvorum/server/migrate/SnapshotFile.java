@@ -41,6 +41,9 @@ public final class SnapshotFile implements ByteSource, AutoCloseable {
    * @throws RefusedFileException when its length is that of neither
    */
   public static SnapshotFile open(Path path) throws IOException {
+    if (EtcdDatabase.isPlaceholder(path)) {
+      throw new RefusedFileException(path + " is " + EtcdDatabase.PLACEHOLDER);
+    }
     FileChannel channel;
     try {
       channel = FileChannel.open(path, StandardOpenOption.READ);

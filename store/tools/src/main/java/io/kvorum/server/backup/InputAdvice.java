@@ -6,6 +6,7 @@ import io.kvorum.client.ShellWords;
 import io.kvorum.server.backup.repository.ObjectStore;
 import io.kvorum.server.backup.repository.cloud.Destination;
 import io.kvorum.server.backup.repository.cloud.S3Options;
+import io.kvorum.server.migrate.EtcdDatabase;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -165,6 +166,9 @@ public record InputAdvice(Wanted wanted, List<String> memberFlags, Optional<Path
               + "; a member can start on it. To create another cluster from it, stop its member and run: kvorum export %s %s && %s"
                   .formatted(quote(data), quote(snapshot), importCommand(snapshot)));
     }
+    if (EtcdDatabase.isPlaceholder(database)) {
+      return file(database);
+    }
     if (Files.exists(database)) {
       return Optional.of(
           is(path, "the data directory of an etcd member")
@@ -220,6 +224,9 @@ public record InputAdvice(Wanted wanted, List<String> memberFlags, Optional<Path
   }
 
   private Optional<String> file(Path path) throws IOException {
+    if (EtcdDatabase.isPlaceholder(path)) {
+      return Optional.of(path + " is " + EtcdDatabase.PLACEHOLDER);
+    }
     InputKind kind = InputKind.of(path);
     return switch (kind) {
       case SNAPSHOT -> snapshot(path, "");

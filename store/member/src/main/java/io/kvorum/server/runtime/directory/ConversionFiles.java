@@ -15,6 +15,7 @@ import io.kvorum.server.migrate.EtcdWalDirectory;
 import io.kvorum.server.migrate.RefusedFileException;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -35,8 +36,8 @@ import java.util.stream.Stream;
  *       separate WAL directory. etcd ignores both, and the next attempt deletes them.
  *   <li>{@code member/converting} is renamed to {@code member/.touch}. This one step commits the
  *       conversion and stops etcd from starting ({@link EtcdDirectoryGuard}).
- *   <li>Kvorum's files move into place, and then etcd's move into directories named {@code etcd}.
- *       After a crash, the next start moves what is left.
+ *   <li>Kvorum's files move into place, and then etcd's move into directories named {@code etcd},
+ *       and {@link EtcdPlaceholders} replace them. After a crash, the next start moves the rest.
  *   <li>The empty directory {@code member/.touch/converted} is deleted, which ends the conversion.
  * </ol>
  */
@@ -184,14 +185,50 @@ public final class ConversionFiles {
         delete(stagedLog());
       }
       moveInto(member, list(committed(), any -> true));
-      // If etcd 3.5 was started meanwhile, it has created these anew before it met the guard.
-      List<Path> kept = CheckedFiles.list(member.resolve(SET_ASIDE));
-      moveInto(
-          member.resolve(SET_ASIDE),
-          etcdDirectories().stream()
-              .filter(old -> !kept.contains(member.resolve(SET_ASIDE).resolve(old.getFileName())))
-              .toList());
+      for (Path directory : etcdDirectories()) {
+        setAside(directory);
+      }
+      new EtcdPlaceholders(member).write();
       delete(committed());
+    }
+  }
+
+  /** Keeps the directory and a file in it at all times, because a unit may test after a crash. */
+  private void setAside(Path directory) throws IOException {
+    Path kept = member.resolve(SET_ASIDE).resolve(directory.getFileName());
+    if (CheckedFiles.isSymbolicLink(directory)) {
+      moveInto(kept.getParent(), List.of(directory));
+    } else if (!CheckedFiles.isSymbolicLink(kept)) {
+      // Files that came here during an interruption must not replace those that are kept.
+      List<Path> present = CheckedFiles.list(kept);
+      List<Path> files =
+          list(
+              directory,
+              name ->
+                  !EtcdPlaceholders.NAMES.contains(name) && !present.contains(kept.resolve(name)));
+      if (directory.equals(snap())) {
+        moveInto(kept, files);
+        keepDatabase(snap().resolve("db"), kept.resolve("db"));
+      } else {
+        new EtcdPlaceholders(member).writeWal();
+        moveInto(kept, files);
+      }
+    }
+  }
+
+  private void keepDatabase(Path database, Path kept) throws IOException {
+    if (!CheckedFiles.exists(kept, LinkOption.NOFOLLOW_LINKS)) {
+      try {
+        Files.createLink(kept, database);
+        force(kept.getParent());
+      } catch (FileSystemException noHardLinks) {
+        move(database, kept);
+      }
+    }
+    failPoint.reached("convert.step");
+    if (CheckedFiles.isSymbolicLink(database)
+        || (EtcdDatabase.holdsData(database) && Files.mismatch(database, kept) == -1)) {
+      new EtcdPlaceholders(member).replaceDatabase();
     }
   }
 
@@ -266,6 +303,7 @@ public final class ConversionFiles {
   private void moveInto(Path directory, List<Path> files) throws IOException {
     PrivateFiles.makeDirectories(directory);
     force(directory.getParent());
+    force(member);
     for (Path file : files) {
       move(file, directory.resolve(file.getFileName()));
     }

@@ -171,6 +171,15 @@ public final class DataDirectory implements AutoCloseable {
     new EtcdDirectoryGuard(root, logDirectory).guard();
   }
 
+  /** Shows scripts written for etcd that the directory has data. A failure, on a full disk for example, does not stop the member. */
+  private void writePlaceholders() {
+    try {
+      new EtcdPlaceholders(member()).write();
+    } catch (IOException failed) {
+      LOGGER.warn("cannot write member/snap/db and member/wal, so scripts may take this member for an empty one; the next start tries again", "error", failed.toString());
+    }
+  }
+
   /** Notes where the log is, just before Raft starts. From then on, a first start is not undone ({@link FirstStart}). */
   public void logBegun() throws IOException, RefusedException {
     logGuard().check();
@@ -187,6 +196,7 @@ public final class DataDirectory implements AutoCloseable {
       }
       LOGGER.warn("cannot record the identity of the WAL on a full disk; the next start tries again", "wal-dir", logDirectory.toString());
     }
+    writePlaceholders();
     // The locks can be renewed from now on, because this notes the files that identify the directories.
     logGuard().check();
   }

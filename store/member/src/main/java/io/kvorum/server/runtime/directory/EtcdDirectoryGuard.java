@@ -26,9 +26,7 @@ import java.util.List;
  *
  * <ul>
  *   <li>{@code member/.touch} is a directory. Before etcd creates anything, it tests that it can
- *       write a file of that name. Nothing named {@code member/snap} would do: earlier releases of
- *       Kvorum refuse it as etcd's data, unless it is a dangling link, which {@code kubeadm
- *       upgrade} fails to back up.
+ *       write a file of that name.
  *   <li>A separate WAL directory holds a file whose name ends in {@code .wal}, which etcd tries to
  *       open as its own WAL and cannot.
  * </ul>
@@ -107,6 +105,13 @@ final class EtcdDirectoryGuard {
               + " lacks its database; set --data-dir as it was for etcd, or give a new member an"
               + " empty directory for its WAL");
     }
+    boolean anyOwnFile =
+        DataDirectory.isMember(root) || !CheckedFiles.list(member.resolve("store")).isEmpty();
+    if (!ownData && !anyOwnFile && new EtcdPlaceholders(member).exist()) {
+      throw new DataDirectory.RefusedException(
+          "%s has no member's data, only %s. To start empty, delete %s"
+              .formatted(root, EtcdDatabase.PLACEHOLDER, member));
+    }
   }
 
   /** Only the user knows which data counts, so both ways are named, and neither deletes a file. */
@@ -157,6 +162,7 @@ final class EtcdDirectoryGuard {
 
   /** Removes the guards, from a directory that holds no data of Kvorum. */
   void remove() throws IOException {
+    new EtcdPlaceholders(member).remove();
     Files.deleteIfExists(log.resolve(WAL_GUARD));
     removeMemberGuard(member);
   }

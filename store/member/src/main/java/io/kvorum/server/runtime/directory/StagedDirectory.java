@@ -157,6 +157,7 @@ public final class StagedDirectory implements AutoCloseable {
       throw new IOException("interrupted by a signal");
     }
     directory.guardAgainstEtcd();
+    new EtcdPlaceholders(directory.member()).write();
     new GenesisFile(directory.member()).write(genesis);
     directory.identify(MemberIds.hex(genesis.clusterId()), MemberIds.hex(genesis.memberId()));
     for (Path path : List.of(directory.store(), directory.member(), staging)) {

@@ -187,7 +187,7 @@ class DataDirectoryTest {
   void data_that_etcd_started_beside_is_refused_with_the_way_back() throws Exception {
     new LoneMember(root()).close();
     assertThat(root().resolve("member/.touch")).isDirectory();
-    Path database = Files.writeString(Files.createDirectory(root().resolve("member/snap")).resolve("db"), "data");
+    Path database = Files.writeString(root().resolve("member/snap/db"), "data");
     assertThatThrownBy(() -> DataDirectory.open(root(), null))
         .isInstanceOf(RefusedException.class)
         .hasMessageContainingAll("both Kvorum and etcd", "move member/snap out of the directory");
