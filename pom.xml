@@ -16,6 +16,7 @@
   <modules>
     <module>store/protocol</module>
     <module>store/client</module>
+    <module>store/kubernetes</module>
     <module>store/files</module>
     <module>store/raft</module>
     <module>store/mvcc</module>
@@ -200,6 +201,11 @@
       <dependency>
         <groupId>io.kvorum</groupId>
         <artifactId>kvorum-mvcc</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-kubernetes</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -25,19 +25,18 @@
       <artifactId>caffeine</artifactId>
     </dependency>
     <dependency>
-      <!-- The schemas of the protobuf values that kube-apiserver stores. -->
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-kubernetes</artifactId>
+    </dependency>
+    <dependency>
+      <!-- Tests build objects with it. -->
       <groupId>io.kubernetes</groupId>
       <artifactId>client-java-proto</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.dataformat</groupId>
       <artifactId>jackson-dataformat-yaml</artifactId>
-    </dependency>
-    <dependency>
-      <!-- Compares two versions of a value. Java Operator SDK uses the same version. -->
-      <groupId>io.github.java-diff-utils</groupId>
-      <artifactId>java-diff-utils</artifactId>
-      <version>4.17</version>
     </dependency>
     <dependency>
       <!-- It draws the graphs, and is unpacked below. -->

@@ -23,10 +23,14 @@
       <artifactId>kvorum-repository</artifactId>
     </dependency>
     <dependency>
-      <!-- KubernetesFields loads these schemas for a diff. -->
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-kubernetes</artifactId>
+    </dependency>
+    <dependency>
+      <!-- Tests build objects with it. -->
       <groupId>io.kubernetes</groupId>
       <artifactId>client-java-proto</artifactId>
-      <scope>runtime</scope>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>

@@ -24,7 +24,7 @@ func requiredRows() []row {
 	return []row{
 		{javaBuild + "store/ discovery/ operator/", "java-simulations java-integration"},
 		{javaBuild + "store/", "java-store-processes"},
-		{javaBuild + "operator/ discovery/ store/client/ store/native/", "java-operator-processes"},
+		{javaBuild + "operator/ discovery/ store/client/ store/kubernetes/ store/native/", "java-operator-processes"},
 		{javaBuild + "operator/kubernetes/ operator/src/ operator/pom.xml crds/", "apiserver"},
 		{javaBuild + "*.java checks/", "lint-java"},
 		{"*.go checks/", "lint-go"},
@@ -46,7 +46,7 @@ func furtherRows() []row {
 		{operatorCode + "README.md images/ e2e/kubernetes/", "real-node"},
 		{storeCode + "e2e/harness/ e2e/go. e2e/cluster e2e/with-cluster.sh", "clientv3 etcdctl"},
 		{storageCode + memberCode, "histories"},
-		{"store/tools/src/main/*/undo/ store/tools/src/main/*/HistoryReplay store/client/src/main/*/Kubernetes store/client/src/main/*/Object", "k8s-undo"},
+		{"store/tools/src/main/*/undo/ store/tools/src/main/*/HistoryReplay store/kubernetes/ store/client/src/main/*/Kubernetes store/client/src/main/*/Object", "k8s-undo"},
 		{"pom.xml .mvn/ store/*pom.xml store/native/ store/*/main/resources/META-INF/ store/*/main/resources/application.", "native-analysis"},
 		{"pom.xml store/*pom.xml", "clientv3 differential-3 gateway hostile upgrade-from-" + lastRelease},
 		{"store/raft/ store/mvcc/ store/core/ store/client/ store/migration/ store/member/ store/repository/ operator/core/ operator/engine/", "java-exhaustive"},

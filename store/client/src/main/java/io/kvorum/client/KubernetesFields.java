@@ -75,8 +75,20 @@ public final class KubernetesFields {
     }
   }
 
-  /** Every stored kind has its metadata in field 1, so that much can be named for any kind. */
+  /** Kvorum's programs have the schemas in a module that depends on this one. */
   private static Descriptor schema(KubernetesValues.Envelope envelope) {
+    try {
+      return (Descriptor)
+          Class.forName("io.kvorum.kubernetes.Schemas")
+              .getMethod("of", String.class, String.class)
+              .invoke(null, envelope.apiVersion(), envelope.kind());
+    } catch (ReflectiveOperationException inApplication) {
+      return generatedSchema(envelope);
+    }
+  }
+
+  /** Every stored kind has its metadata in field 1, so that much can be named for any kind. */
+  private static Descriptor generatedSchema(KubernetesValues.Envelope envelope) {
     Matcher api = API_VERSION.matcher(envelope.apiVersion());
     String file =
         api.matches()
@@ -87,7 +99,7 @@ public final class KubernetesFields {
         .orElse(Empty.getDescriptor());
   }
 
-  /** The programs bring client-java-proto, so that applications need not have its 13 MB. */
+  /** An application gets names for the fields only if it has client-java-proto. */
   private static Optional<Descriptor> find(String file, String kind) {
     try {
       var getter = Class.forName("io.kubernetes.client.proto." + file).getMethod("getDescriptor");
