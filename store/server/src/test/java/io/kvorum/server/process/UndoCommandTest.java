@@ -3,6 +3,7 @@ package io.kvorum.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonParser;
+import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.protocol.authpb.Permission;
@@ -21,6 +22,7 @@ import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.protocol.etcdserverpb.MemberListRequest;
 import io.kvorum.protocol.etcdserverpb.MemberListResponse;
 import io.kvorum.protocol.etcdserverpb.SnapshotRequest;
+import io.kvorum.protocol.mvccpb.KeyValue;
 import io.kvorum.protocol.v1.RevisionAtRequest;
 import io.kvorum.protocol.v1.RevisionAtResponse;
 import io.kvorum.protocol.v1.TimesGrpc;
@@ -29,12 +31,14 @@ import io.kvorum.server.cli.KeyRange;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -150,6 +154,80 @@ class UndoCommandTest {
     assertHolds("p/", "{p/b=bad, p/c=3}");
     world.runPrinted(output).error(0);
     assertHolds("p/", GOOD);
+  }
+
+  private static Path planOf(String output) {
+    return Path.of(
+        output.substring(output.indexOf("--plan=") + 7).lines().findFirst().orElseThrow());
+  }
+
+  private void assertRefuses(String output, String reason) throws Exception {
+    assertThat(world.runPrinted(output).error(1)).contains("nothing was written", reason);
+    assertHolds("p/", "{p/b=bad, p/c=3}");
+    assertHolds("q/", "{}");
+    assertThat(planOf(output)).exists();
+  }
+
+  @Test
+  void savedChangesWithAnyDamagedOrMissingByteAreRefused() throws Exception {
+    String output = interrupted();
+    world.compact();
+    Path plan = planOf(output);
+    byte[] saved = Files.readAllBytes(plan);
+    for (int at = saved.length - 1; at >= 0; at -= 5) {
+      byte[] flipped = saved.clone();
+      flipped[at] ^= 1;
+      Files.write(plan, flipped);
+      assertRefuses(output, "damaged");
+      Files.write(plan, Arrays.copyOf(saved, at));
+      assertRefuses(output, plan.toString());
+    }
+    Files.write(plan, saved);
+    world.runPrinted(output).error(0);
+    assertHolds("p/", GOOD);
+  }
+
+  @Test
+  void theChangesOfAnotherRunAreRefusedUnderTheNameOfThisOne() throws Exception {
+    String output = interrupted();
+    world.interveneOnce(
+        _ -> {
+          throw Status.PERMISSION_DENIED.asRuntimeException();
+        });
+    CommandRun other = world.run(UNDO + " --to=q/ --apply --max-txn-ops=1");
+    other.error(1);
+    Files.write(planOf(output), Files.readAllBytes(planOf(other.out())));
+    world.compact();
+    assertRefuses(output, "another cluster, KEY or --base-rev");
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "user.name", matches = "root")
+  void theSavedChangesOfAnotherUserAreRefused() throws Exception {
+    String output = interrupted();
+    world.compact();
+    Files.setAttribute(planOf(output), "unix:uid", 65_534);
+    assertRefuses(output, "another user");
+  }
+
+  @Test
+  void changesWithoutAChecksumNeedConsentAndStayInTheirRange() throws Exception {
+    String output = interrupted();
+    world.compact();
+    String consent = output.replace(" --plan=", " --accept-old-plan --plan=");
+    saveAsVersion070("q/a", planOf(output));
+    assertRefuses(consent, "another cluster, KEY or --base-rev");
+    saveAsVersion070("p/a", planOf(output));
+    assertRefuses(output, "--accept-old-plan");
+    world.runPrinted(consent).error(0);
+    assertHolds("p/", "{p/a=old, p/b=bad, p/c=3}");
+  }
+
+  private static void saveAsVersion070(String key, Path plan) throws Exception {
+    try (var out = Files.newOutputStream(plan)) {
+      var change = KeyValue.newBuilder().setKey(ByteString.copyFromUtf8(key)).setVersion(1);
+      change.setValue(ByteString.copyFromUtf8("old")).build().writeDelimitedTo(out);
+    }
   }
 
   @Test

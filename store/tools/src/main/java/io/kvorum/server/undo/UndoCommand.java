@@ -20,7 +20,6 @@ import io.kvorum.server.cli.Session;
 import io.kvorum.server.config.ArgumentBytes;
 import io.kvorum.server.migrate.Progress;
 import io.kvorum.server.undo.Report.Action;
-import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -343,7 +342,7 @@ public final class UndoCommand extends ClientCommand {
     Planner planner = new Planner(session, base, deleted, leases, own);
     if (kept.exists() && kubernetes) {
       // An address, a volume or an owner may have gone since the interruption.
-      try (var in = new BufferedInputStream(Files.newInputStream(kept.file));
+      try (var in = kept.open();
           var out = new BufferedOutputStream(Files.newOutputStream(plan))) {
         KeyStream planned = () -> KeyValue.parseDelimitedFrom(in);
         planner.runObjects(target.key(), planned, session.keys(target, 0)::next, out, report);
@@ -351,7 +350,7 @@ public final class UndoCommand extends ClientCommand {
       write(plan, session, deleted, report, before, false);
       return;
     } else if (kept.exists() && (!deleted.complete || saved.isGiven())) {
-      write(kept.file, session, deleted, report, before, false);
+      write(copySaved(plan), session, deleted, report, before, false);
       return;
     }
     refuse(baseGiven && !deleted.complete, STALE_BASE);
@@ -368,7 +367,7 @@ public final class UndoCommand extends ClientCommand {
       if (!kept.exists() || !EtcdError.COMPACTED.is(failed.getStatus())) {
         throw failed;
       }
-      write(kept.file, session, deleted, report, before, false);
+      write(copySaved(plan), session, deleted, report, before, false);
       return;
     }
     String hash = "%08x".formatted(sourceHash.getValue());
@@ -391,8 +390,7 @@ public final class UndoCommand extends ClientCommand {
       String pins = " --rev=" + source.revision() + " --base-rev=" + base + " --apply";
       pins += " --target=" + identity + " --hash=" + hash;
       if (apply) {
-        plan = kept.keep(plan, saved.scratch);
-        pins += " --plan=" + ShellWords.quote(plan);
+        pins += " --plan=" + ShellWords.quote(kept.keep(plan, saved.scratch));
       }
       String backup = saved.id == null ? "" : " --id=" + saved.id;
       String again = commands().of(key, name -> !name.matches(NOT_COPIED), backup + pins);
@@ -402,6 +400,14 @@ public final class UndoCommand extends ClientCommand {
     if (total > 0 && apply) {
       write(plan, session, deleted, report, before, atomic);
     }
+  }
+
+  private Path copySaved(Path plan) throws IOException {
+    try (var in = kept.open();
+        var out = Files.newOutputStream(plan)) {
+      in.transferTo(out);
+    }
+    return plan;
   }
 
   private void write(
