@@ -8,7 +8,9 @@ import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.server.base.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -87,6 +89,74 @@ class UndoCompactedTest {
     assertRestores(fromBackup + " --rev=" + live, "live");
     assertThat(listed(" --prefix" + fromBackup))
         .isEqualTo(LongStream.rangeClosed(2, live + 5).boxed().toList());
+  }
+
+  /** Backs up a write of k and some others as "abandoned", and then rolls the disk back. */
+  private long abandon(int others) throws Exception {
+    world.put("k", "first");
+    stop();
+    try (var files = Files.walk(temp.resolve("member"))) {
+      for (Path file : files.toList()) {
+        Path copy = temp.resolve("copy").resolve(temp.resolve("member").relativize(file));
+        Files.copy(file, copy, StandardCopyOption.COPY_ATTRIBUTES);
+      }
+    }
+    start();
+    long revision = world.put("k", "abandoned");
+    IntStream.range(0, others).forEach(_ -> world.put("other", ""));
+    world.run("backup --id=abandoned --destination=" + temp.resolve("backups")).output();
+    stop();
+    Files.move(temp.resolve("member"), temp.resolve("discarded"));
+    Files.move(temp.resolve("copy"), temp.resolve("member"));
+    start();
+    return revision;
+  }
+
+  @Test
+  void aRevisionThatOnlyAnAbandonedChainHasComesFromTheWal() throws Exception {
+    long reused = abandon(20);
+    backUp("full");
+    assertThat(putAndDelete("live")).isEqualTo(reused);
+    world.compact();
+
+    assertThat(world.run("history k" + fromBackup).output())
+        .contains("first", "live")
+        .doesNotContain("abandoned");
+    assertRestores(fromBackup + " --rev=" + reused, "live");
+    assertRestores(fromBackup + " --id=abandoned --rev=" + reused, "abandoned");
+  }
+
+  @Test
+  void anAbandonedChainIsLeftOutAlthoughTheNewOneHasOvertakenIt() throws Exception {
+    long reused = abandon(0);
+    long later = System.currentTimeMillis() + 2_100;
+    Await.until("a clearly later second", 30, () -> System.currentTimeMillis() > later);
+    putAndDelete("live");
+    world.compact();
+    backUp("full");
+
+    CommandRun history = world.run("history k" + fromBackup);
+    assertThat(history.output()).doesNotContain("abandoned");
+    assertThat(history.error(0)).contains("rollback", "--id");
+    assertThat(world.run("undo k --apply --rev=" + reused + fromBackup).error(1))
+        .contains("rollback");
+    assertThat(world.values("k", 0)).isEmpty();
+  }
+
+  @Test
+  void theTimesOfARolledBackClusterAreNotLookedUpInItsOldBackup() throws Exception {
+    abandon(20);
+    world.put("k", "live");
+    long second = System.currentTimeMillis() / 1_000 + 1;
+    Await.until("the next second", 30, () -> System.currentTimeMillis() / 1_000 >= second);
+    world.delete("k");
+    world.compact();
+
+    assertThat(world.run("undo k --apply --time=" + second + fromBackup).error(1))
+        .contains("rollback");
+    assertThat(world.values("k", 0)).isEmpty();
+    assertThat(world.run("undo k" + fromBackup).error(1)).contains("abandoned", "--id");
+    assertRestores(fromBackup + " --id=abandoned", "abandoned");
   }
 
   @Test

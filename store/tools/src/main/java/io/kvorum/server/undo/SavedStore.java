@@ -40,9 +40,12 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -83,6 +86,7 @@ final class SavedStore implements AutoCloseable {
   /** The chains of one history, by their first revision. */
   private List<Chain> chains = List.of();
 
+  private final Set<String> warnings = new HashSet<>();
   private Session session;
   private Session.Identity live;
   private KeyRange range;
@@ -98,7 +102,7 @@ final class SavedStore implements AutoCloseable {
   }
 
   void connect(CommandContext shell, Session session, Session.Identity live, KeyRange range)
-      throws IOException {
+      throws IOException, InterruptedException {
     this.session = session;
     this.live = live;
     this.range = range;
@@ -111,10 +115,13 @@ final class SavedStore implements AutoCloseable {
       backups = location.read(shell.environment());
       var all = backups.backups().backups();
       var groups = HistoryBackups.group(id == null ? all : Chain.endingAt(all, id).backups());
-      groups.stream()
-          .filter(group -> cluster == null || ChainSelector.isNamed(group, cluster))
-          .reduce((earlier, later) -> isLive(earlier) && !isLive(later) ? earlier : later)
-          .ifPresent(this::use);
+      var chosen =
+          groups.stream()
+              .filter(group -> cluster == null || ChainSelector.isNamed(group, cluster))
+              .reduce((earlier, later) -> isLive(earlier) && !isLive(later) ? earlier : later);
+      if (chosen.isPresent()) {
+        use(chosen.get(), HistoryBackups.containing(all, chosen.get().backups().getLast()));
+      }
     }
   }
 
@@ -122,13 +129,44 @@ final class SavedStore implements AutoCloseable {
     return group.mayBeOf(live.clusterId(), live.historyId());
   }
 
-  private void use(HistoryBackups group) {
-    if (own && !isLive(group)) {
-      err.println("warning: the backups are of another cluster or history: " + group.name());
+  /**
+   * Reads the group, which is all or a part of the history. Only --id admits an abandoned chain.
+   */
+  private void use(HistoryBackups group, HistoryBackups history)
+      throws IOException, InterruptedException {
+    boolean same = isLive(history) && history.history().isPresent() && !live.historyId().isEmpty();
+    List<Chain> continued = Lineage.of(history, same, session, range);
+    boolean abandoned = id != null && !contains(continued, id);
+    own = isLive(group) && !abandoned;
+    if (!isLive(group)) {
+      warn("the backups are of another cluster or history: " + group.name());
     }
-    own = isLive(group);
-    chains = new ArrayList<>(Chain.covering(group.backups(), new Target.Latest()));
+    var usable = new ArrayList<>(group.backups());
+    if (abandoned) {
+      warn("backup " + id + " may have writes that a rollback of the disks has discarded");
+      usable = new ArrayList<>(Chain.endingAt(usable, id).backups());
+    } else {
+      var kept =
+          continued.stream().flatMap(it -> it.backups().stream()).collect(Collectors.toSet());
+      usable.retainAll(kept);
+    }
+    chains = new ArrayList<>(Chain.covering(usable, new Target.Latest()));
+    if (id == null && !chains.equals(Chain.covering(group.backups(), new Target.Latest()))) {
+      warn(
+          "backups from before a rollback of the disks are left out; name one with --id to read"
+              + " it");
+    }
     chains.sort(Comparator.comparingLong(SavedStore::start).thenComparingLong(SavedStore::end));
+  }
+
+  private static boolean contains(List<Chain> chains, String id) {
+    return chains.stream().flatMap(it -> it.backups().stream()).anyMatch(it -> it.id().equals(id));
+  }
+
+  private void warn(String text) {
+    if (warnings.add(text)) {
+      err.println("warning: " + text);
+    }
   }
 
   private static long start(Chain chain) {
@@ -172,7 +210,7 @@ final class SavedStore implements AutoCloseable {
       }
       return askMembers(revision, millis, failed.getMessage());
     }
-    use(chosen.history());
+    use(chosen.history(), chosen.history());
     Path received = directory.resolve("received");
     TimeCheck.Result checked;
     try {
@@ -187,11 +225,19 @@ final class SavedStore implements AutoCloseable {
     }
     checked.warning().ifPresent(warning -> err.println("warning: " + warning));
     chosen = checked.selection();
+    String last = chosen.chain().last().id();
+    if (!contains(chains, last)) {
+      String why = "backup " + last + " is from before a rollback of the disks, so it needs --id";
+      if (!own || (revision == 0 && millis == 0)) {
+        throw new IOException(why);
+      }
+      return askMembers(revision, millis, why);
+    }
     Restoring restoring = new Restoring(backups, chosen.chain(), chosen.target(), err);
     long index = restoring.run(directory.resolve("store"), received).index();
     if (id == null) {
       ForkCheck.run(backups, chosen, index, err);
-      id = chosen.chain().last().id();
+      id = last;
     }
     openStore("backup " + id);
     Source found = at(range, view.revision());
