@@ -301,9 +301,9 @@ test('a deleted namespace, CRD and object come back', { timeout: 280_000 }, asyn
   const [crd, widget, owned] = ['apiextensions.k8s.io/customresourcedefinitions/widgets.example.com', 'example.com/widgets/shop/w', 'configmaps/shop/owned'];
   const others = Array.from({ length: 30 }, (_, number) => `configmaps/other/c${number}`);
   await Promise.all([crd, 'namespaces/shop', widget, 'events/shop/e', 'roles/shop/raced', ...others].map((key) => write(key)));
-  await write(owned, { ownerReferences: [{ kind: 'Widget', name: 'w', uid: widget }] });
+  await write(owned);
   await write('configmaps/shop/orphan', { ownerReferences: [{ kind: 'Widget', name: 'gone', uid: 'gone' }] });
-  const order = ['namespaces/shop', widget, owned];
+  const order = ['namespaces/shop', owned, widget];
   const before = await Promise.all(order.map(read));
   const leftOut = ['events/shop/e', 'configmaps/shop/orphan', others[0]];
 
@@ -332,6 +332,14 @@ test('a deleted namespace, CRD and object come back', { timeout: 280_000 }, asyn
     assert.ok((await Promise.all([root, ...content].map(read))).every(Boolean));
   }
 
+  await write(owned, { ownerReferences: [{ kind: 'Widget', name: 'w', uid: widget }] });
+  await deleteAndChoose(widget, [owned]);
+  await press('Bring back…');
+  await says(dialog, 'the garbage collector could delete these objects again');
+  await press('Cancel');
+  await closed();
+
+  await write(widget);
   await deleteAndChoose(widget, []);
   // An earlier compaction could reach the page's second read of the key, which would remove the button.
   await page.route(/\/undo\?/, async (route) => {

@@ -123,7 +123,7 @@ export function bringBack(app, path, key, revision, done) {
     { title: 'Note', cell: ({ note }) => foreign(note) },
   ];
   const preview = (found) => html`<p class="muted">This is the state at revision ${count(found.revision)}, before the deletion began. Only objects marked <em>create</em> are written,
-    without admission checks. A StatefulSet gets an empty volume in place of an <em>unsafe</em> PVC.</p>
+    without admission checks.</p>
     <p>Objects to create: ${found.items.filter(({ action }) => action === 'create').length}. Those that were deleted earlier are left out, so after several deletions, choose the first.</p>${table('Objects', columns, found.items)}`;
   Dialog.change(app, {
     title: `Bring back ${line(content(key))}`,
@@ -134,7 +134,7 @@ export function bringBack(app, path, key, revision, done) {
       try {
         const conflicts = await app.api.post(`${path}/undo`, { key, revision, hash: plan.data?.hash });
         if (conflicts.length) {
-          throw new Error(`These objects were not written, because another client created them first, or deleted their namespace or CRD: ${conflicts.map((one) => line(one)).join(', ')}`);
+          throw new Error(`These objects are not back, because another client created or deleted them, their namespace or CRD is gone, or their webhook is not ready: ${conflicts.map((one) => line(one)).join(', ')}`);
         }
       } catch (error) {
         await plan.refresh();

@@ -22,6 +22,9 @@ import java.util.stream.Stream;
  * Plans the creation of the missing objects of an {@link ObjectSelection}. Controllers act on each
  * object at once, so it comes after all that it needs. It keeps the selection in memory, and the
  * names of the live objects on which that can depend. An instance makes one plan.
+ *
+ * <p>Kvorum keeps this class for the programs that use it. It does not allow for the garbage
+ * collector or for reclaim policies, so its plan can lose data. Run {@code kvorum undo} instead.
  */
 public final class ObjectPlanner {
   static final String REMADE_BY_OWNER = "pods|replicasets|controllerrevisions|endpointslices";

@@ -3,19 +3,21 @@ package io.kvorum.operator.console;
 import com.google.protobuf.ByteString;
 import io.kvorum.client.KeyStream;
 import io.kvorum.client.ObjectName;
-import io.kvorum.client.ObjectPlanner;
 import io.kvorum.client.ObjectSelection;
-import io.kvorum.protocol.mvccpb.KeyValue;
+import io.kvorum.kubernetes.NamedSelection;
+import io.kvorum.kubernetes.UndoPlan;
+import io.kvorum.kubernetes.UndoPlanner;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.zip.CRC32C;
 
 /** Plans the return of a deleted Kubernetes object from the live history, as kvorum undo does. */
-record ObjectUndo(ByteString registry, long revision, List<ObjectPlanner.Step> steps) {
+record ObjectUndo(long revision, long base, UndoPlan plan) {
   private static final int SELECTION_MEBIBYTES_MAX = 16;
 
   /** The server closes a connection that is idle for a minute. */
@@ -37,11 +39,17 @@ record ObjectUndo(ByteString registry, long revision, List<ObjectPlanner.Step> s
     }
     var selection = new ObjectSelection(registry, reader.pair(key, deleted - 1));
     try {
-      long at = selection.beforeDeletion(deleted - 1, false, it -> reader.pair(key, it));
-      KeyStream old = selection.narrow(reader.all(registry, at, deadline));
-      var planner = new ObjectPlanner(registry, SELECTION_MEBIBYTES_MAX);
-      return new ObjectUndo(
-          registry, at, planner.run(old, reader.all(registry, 0, deadline), _ -> false));
+      long at = NamedSelection.beforeDeletion(selection, deleted - 1, false, reader::pair);
+      ObjectSelection.States states = revision -> reader.all(registry, revision, deadline);
+      KeyStream old = NamedSelection.of(selection, at, Instant.EPOCH, states, reader::pair);
+      var options = new UndoPlanner.Options(deleted, _ -> false, false, SELECTION_MEBIBYTES_MAX);
+      UndoPlan plan = new UndoPlanner(registry, options).run(old, states.at(0));
+      if (!plan.misleading().isEmpty()) {
+        throw ConsoleException.badRequest(
+            "the garbage collector could delete these objects again; run kvorum undo"
+                + " --kubernetes, which prints the step that prevents this");
+      }
+      return new ObjectUndo(at, deleted, plan);
     } catch (IOException | IllegalArgumentException refused) {
       throw ConsoleException.badRequest(refused.getMessage());
     } catch (InterruptedException stopped) {
@@ -50,26 +58,19 @@ record ObjectUndo(ByteString registry, long revision, List<ObjectPlanner.Step> s
     }
   }
 
-  List<KeyValue> creations() {
-    return steps.stream()
-        .filter(step -> step.action() == ObjectPlanner.Action.CREATE)
-        .map(ObjectPlanner.Step::pair)
-        .toList();
-  }
-
   String hash() {
     CRC32C hash = new CRC32C();
-    creations().forEach(pair -> hash.update(pair.toByteArray()));
+    plan.writes().forEach(step -> hash.update(step.wanted().pair().toByteArray()));
     return Long.toHexString(hash.getValue());
   }
 
   Preview preview() {
     return new Preview(
-        Long.toString(revision), hash(), steps.stream().map(ObjectUndo::line).toList());
+        Long.toString(revision), hash(), plan.steps().stream().map(ObjectUndo::line).toList());
   }
 
-  private static Line line(ObjectPlanner.Step step) {
+  private static Line line(UndoPlan.Step step) {
     String action = step.action().name().toLowerCase(Locale.ROOT);
-    return new Line(action, KeyValues.bytes(step.pair().getKey()), step.note());
+    return new Line(action, KeyValues.bytes(step.wanted().key()), step.note());
   }
 }

@@ -6,10 +6,10 @@ import com.google.protobuf.TextFormat;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Calls;
-import io.kvorum.client.KubernetesObject;
-import io.kvorum.client.ObjectName;
 import io.kvorum.client.registration.BlockingCalls;
 import io.kvorum.client.registration.InstanceAdmin;
+import io.kvorum.kubernetes.ObjectWriter;
+import io.kvorum.kubernetes.UndoPlan;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.kvorum.protocol.etcdserverpb.AlarmRequest;
 import io.kvorum.protocol.etcdserverpb.AlarmResponse;
@@ -19,13 +19,15 @@ import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
+import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.protocol.etcdserverpb.TxnResponse;
 import io.kvorum.protocol.mvccpb.KeyValue;
+import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.security.SecureRandom;
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.logging.Level;
@@ -35,6 +37,9 @@ import java.util.logging.Logger;
 final class StoreChanges {
   private static final Logger LOG = Logger.getLogger(StoreChanges.class.getName());
   private static final int LOGGED_KEY_BYTES = 256;
+
+  /** How long the objects of an undo must stay. */
+  private static final Duration WATCH = Duration.ofSeconds(3);
 
   private final StoreSession store;
   private final Caller caller;
@@ -89,8 +94,7 @@ final class StoreChanges {
   }
 
   /**
-   * Brings back a Kubernetes object, and returns the keys that another client has created first, or
-   * whose namespace or CRD is gone again.
+   * Brings back a Kubernetes object, and returns the keys that were not written or have not stayed.
    *
    * @param body has {@code key}, the {@code revision} of its deletion and the preview's {@code
    *     hash}
@@ -102,30 +106,47 @@ final class StoreChanges {
           HttpURLConnection.HTTP_CONFLICT,
           "nothing was changed, because the objects differ from the preview; check the new one");
     }
-    List<Responses.Bytes> conflicts = new ArrayList<>();
-    for (KeyValue pair : plan.creations()) {
-      var put = PutRequest.newBuilder().setKey(pair.getKey()).setValue(pair.getValue());
-      var txn = txn(RequestOp.newBuilder().setRequestPut(put));
-      for (ByteString key : ObjectName.of(plan.registry(), pair).requiredKeys(plan.registry())) {
-        txn.addCompareBuilder().setKey(key).setResult(Compare.CompareResult.GREATER).setVersion(0);
-      }
-      try {
-        ifUnchanged(pair.getKey(), 0, txn, "brought back");
-      } catch (ConsoleException e) {
-        if (e.status() != HttpURLConnection.HTTP_CONFLICT) {
-          throw e;
-        }
-        conflicts.add(KeyValues.bytes(pair.getKey()));
-      }
+    List<UndoPlan.Step> findings;
+    try {
+      var writer = new ObjectWriter(new ObjectStore(), plan.base(), Duration.ZERO);
+      findings = writer.run(plan.plan(), WATCH);
+    } catch (IOException busy) {
+      throw new ConsoleException(HttpURLConnection.HTTP_CONFLICT, busy.getMessage());
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
+      throw new ConsoleException(HttpURLConnection.HTTP_UNAVAILABLE, "the console is stopping");
     }
-    if (conflicts.isEmpty()
-        && !plan.creations().isEmpty()
-        && new KubernetesObject(new KeyReader(store).pair(key(body), 0).getValue()).isDeleting()) {
+    ByteString key = key(body);
+    if (findings.stream()
+        .anyMatch(it -> it.action() == UndoPlan.Action.LOST && it.wanted().key().equals(key))) {
       throw new ConsoleException(
           HttpURLConnection.HTTP_CONFLICT,
           "Kubernetes is deleting it again; stop what deletes it, and repeat this once it is gone");
     }
-    return conflicts;
+    return findings.stream().map(step -> KeyValues.bytes(step.wanted().key())).toList();
+  }
+
+  private final class ObjectStore implements ObjectWriter.Store {
+    @Override
+    public KeyValue get(ByteString key) {
+      var request = RangeRequest.newBuilder().setKey(key).build();
+      var found = store.read(KVGrpc.getRangeMethod(), request).getKvsList();
+      return found.isEmpty() ? null : found.getFirst();
+    }
+
+    @Override
+    public boolean commit(TxnRequest txn) {
+      boolean written = send(KVGrpc.getTxnMethod(), txn).getSucceeded();
+      if (written) {
+        log("brought back", txn.getSuccess(0).getRequestPut().getKey());
+      }
+      return written;
+    }
+
+    @Override
+    public void pause(Duration time) throws InterruptedException {
+      Thread.sleep(time);
+    }
   }
 
   /**
@@ -229,8 +250,7 @@ final class StoreChanges {
               : "nothing was changed, because the key was changed or deleted after revision "
                   + revision);
     }
-    String name = TextFormat.escapeBytes(KeyValues.truncate(key, LOGGED_KEY_BYTES));
-    log(verb + " the key \"" + name + "\"");
+    log(verb, key);
     return new Changed(Long.toString(response.getHeader().getRevision()));
   }
 
@@ -247,6 +267,11 @@ final class StoreChanges {
       }
       throw e;
     }
+  }
+
+  private void log(String verb, ByteString key) {
+    String name = TextFormat.escapeBytes(KeyValues.truncate(key, LOGGED_KEY_BYTES));
+    log(verb + " the key \"" + name + "\"");
   }
 
   /** This is the only record of the person if the store's audit log is off. */

@@ -39,6 +39,7 @@ import io.kvorum.server.offline.ImportCommand;
 import io.kvorum.server.offline.InspectCommand;
 import io.kvorum.server.offline.RestoreCommand;
 import io.kvorum.server.runtime.HaltingFailPoint;
+import io.kvorum.server.undo.DeletedCommand;
 import io.kvorum.server.undo.HistoryCommand;
 import io.kvorum.server.undo.UndoCommand;
 import java.io.PrintStream;
@@ -185,6 +186,7 @@ final class CommandDispatcher {
           case "del" -> new DelCommand(shell).commandLine();
           case "undo" -> new UndoCommand(shell).commandLine();
           case "history" -> new HistoryCommand(shell).commandLine();
+          case "deleted" -> new DeletedCommand(shell).commandLine();
           case "watch" -> new WatchCommand(shell).commandLine();
           case "status" -> new StatusCommand(shell).commandLine();
           case "disarm" -> new DisarmCommand(shell).commandLine();

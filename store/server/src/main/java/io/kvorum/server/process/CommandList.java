@@ -63,6 +63,7 @@ final class CommandList {
                   new Entry("undo", "Put a key or a prefix back as it was"),
                   new Entry("watch", "Print changes as they happen"),
                   new Entry("history", "List the past changes of a key or a prefix, with times"),
+                  new Entry("deleted", "List deleted Kubernetes objects, with their undo"),
                   new Entry("status", "Show the members' roles, sizes and alarms"),
                   new Entry("disarm", "Disarm an alarm"),
                   new Entry("usage", "Show which prefixes fill the store"),

@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -26,12 +27,23 @@ class UndoKubernetesTest {
       "{'apiVersion':'example.com/v1','kind':'Widget','metadata':{'name':'w','uid':'u'}}"
           .replace('\'', '"');
 
+  /** Only the metadata of other kinds is read. */
+  private static final Map<String, String> KINDS =
+      Map.of(
+          "persistentvolumes",
+          "PersistentVolume",
+          "persistentvolumeclaims",
+          "PersistentVolumeClaim",
+          "services",
+          "Service");
+
   @TempDir Path temp;
   private UndoWorld world;
 
   @BeforeEach
   void start() throws Exception {
     world = new UndoWorld(temp.resolve("member"));
+    world.kubernetesFlags += " --controller-manager-restarted";
   }
 
   @AfterEach
@@ -197,7 +209,8 @@ class UndoKubernetesTest {
   }
 
   private void put(String key, String metadata, String rest) {
-    String value = object("Kind", key.replaceFirst(".*/", ""), metadata, rest);
+    String kind = KINDS.getOrDefault(key.replaceFirst("/.*", ""), "Kind");
+    String value = object(kind, key.replaceFirst(".*/", ""), metadata, rest);
     var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("/registry/" + key));
     world.kv.put(put.setValue(ByteString.copyFrom(value, StandardCharsets.ISO_8859_1)).build());
   }
@@ -248,11 +261,11 @@ class UndoKubernetesTest {
     deleteContainer("namespaces/shop", "/shop/");
     world.delete("/registry/configmaps/other/shop");
     world.compact();
-    long before = world.put("/registry/configmaps/other/new", ENCRYPTED);
+    long before = world.put("/registry/secrets/other/new", ENCRYPTED);
     String undo = "undo --kubernetes namespace/shop --scratch=" + temp;
     assertThat(world.run(undo).error(1)).contains("--from-backup");
     undo += " --from-backup=" + temp.resolve("backups");
-    assertThat(world.run(undo).output()).contains("8 to create", "shop/s (unread");
+    assertThat(world.run(undo).output()).contains("9 to create", "shop/s (unread");
 
     // The proxy cannot serve the WAL.
     world.run(backUp + " --type=delta").output();
@@ -268,15 +281,16 @@ class UndoKubernetesTest {
     world.runPrinted(preview).output();
     assertThat(created(before - 1))
         .containsExactly(
-            "configmaps/other/new",
+            "secrets/other/new",
             "serviceaccounts/shop/default",
             "namespaces/shop",
             "persistentvolumeclaims/shop/data",
             "services/specs/shop/front",
             "example.com/widgets/shop/w",
-            "configmaps/shop/owned",
             "secrets/shop/s",
-            "deployments/shop/web");
+            "deployments/shop/web",
+            "configmaps/shop/owned",
+            "replicasets/shop/web-1");
     assertThat(world.values("/registry/namespaces/", 0).values())
         .containsExactly(object("Kind", "shop", "", ""));
   }
@@ -297,7 +311,7 @@ class UndoKubernetesTest {
     assertThat(world.run(undo + "shoq").error(1)).contains("no finished deletion");
     assertThat(created(before)).hasSize(1);
     world.run(undo + "shop").output();
-    assertThat(created(before)).hasSize(8);
+    assertThat(created(before)).hasSize(9);
   }
 
   @Test
@@ -351,7 +365,7 @@ class UndoKubernetesTest {
     assertThat(second.output()).contains("1 to create");
     assertThat(second.err()).contains("earlier");
     String advised = second.err().replaceFirst("(?s).*( --rev=\\d+).*", "$1");
-    assertThat(world.run(undo + advised).output()).contains("8 to create");
+    assertThat(world.run(undo + advised).output()).contains("9 to create");
   }
 
   @Test
@@ -374,13 +388,17 @@ class UndoKubernetesTest {
     run.error(3);
     assertThat(run.out())
         .contains(
-            "exists /registry/secrets/shop/s",
+            "replaced /registry/secrets/shop/s",
             "data (its volume is gone",
             "front (another Service",
             "w (its namespace or CRD",
             "owned (its owner is gone");
     assertThat(created(before))
-        .containsExactly("serviceaccounts/shop/default", "namespaces/shop", "deployments/shop/web");
+        .containsExactly(
+            "serviceaccounts/shop/default",
+            "namespaces/shop",
+            "deployments/shop/web",
+            "replicasets/shop/web-1");
   }
 
   @Test
@@ -487,7 +505,7 @@ class UndoKubernetesTest {
 
     CommandRun run = world.run("undo --kubernetes ns/shop --apply --scratch=" + temp);
 
-    assertThat(run.error(3)).contains("6 of the keys");
+    assertThat(run.error(3)).contains("7 of the keys");
     assertThat(created(0)).noneMatch(key -> key.contains("shop"));
     assertThat(run.out())
         .contains("web (its namespace or CRD", "Partly done")
@@ -509,7 +527,7 @@ class UndoKubernetesTest {
     CommandRun run = world.run("undo --kubernetes ns/shop --apply --scratch=" + temp);
 
     run.error(3);
-    assertThat(run.out()).contains("unsafe /registry/namespaces/shop (Kubernetes is deleting it");
+    assertThat(run.out()).contains("lost /registry/namespaces/shop (it was deleted again");
   }
 
   @Test
@@ -557,7 +575,7 @@ class UndoKubernetesTest {
         });
     String undo = "undo --kubernetes ns/shop --scratch=" + temp;
 
-    String warnings = world.runPrinted(world.run(undo).output()).error(0);
+    String warnings = world.runPrinted(world.run(undo).output()).output();
     world.delete("/registry/");
 
     assertThat(warnings + world.run(undo).error(0))

@@ -38,6 +38,10 @@ final class UndoWorld implements AutoCloseable {
   final Map<String, String> environment = new HashMap<>();
   volatile Function<TxnRequest, TxnResponse> onTxn;
   final MutableHandlerRegistry moreServices = new MutableHandlerRegistry();
+
+  /** No controller acts here, so there is nothing to watch for. */
+  String kubernetesFlags = " --watch=1ms";
+
   private final Server proxy;
   private final Path scratch;
 
@@ -104,6 +108,7 @@ final class UndoWorld implements AutoCloseable {
   }
 
   CommandRun run(String words) {
+    words += words.contains("--kubernetes") && !words.contains("--watch") ? kubernetesFlags : "";
     // An interrupted run keeps its plan, which must not outlive the test.
     boolean saves = words.contains("--max-txn-ops") && !words.contains("--scratch");
     return CommandRun.of(environment, (words + (saves ? " --scratch=" + scratch : "")).split(" "));

@@ -35,7 +35,7 @@ public record CommandText(CommandSpec spec, Map<String, String> environment) {
   }
 
   /** Returns another command that connects as this one did, and refuses any other cluster. */
-  String bound(String words, Session.Identity target) {
+  public String bound(String words, Session.Identity target) {
     String program = spec.name().replaceFirst(" .*", "");
     return program + " " + words + options(CONNECTION::contains) + " --target=" + target;
   }

@@ -2,27 +2,19 @@ package io.kvorum.server.undo;
 
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
-import io.grpc.StatusRuntimeException;
-import io.kvorum.client.Address;
 import io.kvorum.client.KubernetesObject;
 import io.kvorum.client.PointInTime;
 import io.kvorum.protocol.mvccpb.Event;
-import io.kvorum.protocol.v1.TimesGrpc;
-import io.kvorum.protocol.v1.TimesOfRequest;
-import io.kvorum.server.backup.HistoryReplay.Sink;
 import io.kvorum.server.cli.ClientCommand;
 import io.kvorum.server.cli.CommandContext;
 import io.kvorum.server.cli.JsonList;
 import io.kvorum.server.cli.KeyRange;
 import io.kvorum.server.cli.Printer;
 import io.kvorum.server.cli.Session;
-import io.kvorum.server.cli.Session.Kind;
 import io.kvorum.server.cli.Table;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -51,7 +43,6 @@ public final class HistoryCommand extends ClientCommand {
 
   private final Clock clock = PointInTime.systemClock();
   private final Table table = new Table(1, List.of("REVISION", "TIME", "EVENT", "KEY", "VALUE"));
-  private final List<Address> timeSources = new ArrayList<>();
   private long sinceSecond;
   private boolean found;
   private JsonList json;
@@ -71,26 +62,15 @@ public final class HistoryCommand extends ClientCommand {
       if (TooOldException.callerHasBackups(shell) && startIsCompacted(session, range)) {
         return TooOldException.EXIT_CODE;
       }
-      long now = session.revision(range);
-      Sink sink =
-          (page, known) -> {
-            long[] millis = times(session, page, known);
-            for (int i = 0; i < millis.length; i++) {
-              print(printer, page.get(i), millis[i]);
-            }
-            printer.flush();
-          };
       first = Math.max(1, first);
       store.previous = differences.wanted;
       if (store.isGiven()) {
         store.connect(shell, session, session.pin(session.header(range)), range);
         first = Math.max(first, store.startBefore(Instant.ofEpochSecond(sinceSecond)));
       }
-      timeSources.addAll(store.own ? session.endpoints() : List.of());
-      first = store.isGiven() ? store.changes(first, Long.MAX_VALUE, sink) : first;
+      var history = new TimedHistory(session, range, store, this::warn);
       compacted =
-          store.own ? new LiveHistory(session, range, store.previous).read(first, now, sink) : 0;
-      compacted = Math.max(compacted, store.lastGapEnd);
+          history.read(first, (event, millis) -> print(printer, event, millis), printer::flush);
     }
     if (printer.isJson()) {
       json.end(",\"compact_revision\":" + compacted);
@@ -117,29 +97,6 @@ public final class HistoryCommand extends ClientCommand {
     long oldest = first > 0 || since != null ? new LiveHistory(session, range, false).oldest() : 0;
     long millis = oldest > first ? Source.timeOf(session, oldest) : 0;
     return oldest > first && (millis == 0 || millis / 1_000 >= sinceSecond);
-  }
-
-  /** Asks the endpoints in turn while a time is unknown. One that fails is not asked again. */
-  private long[] times(Session session, List<Event> events, long logged) throws IOException {
-    var request = TimesOfRequest.newBuilder();
-    events.forEach(event -> request.addRevisions(event.getKv().getModRevision()));
-    long[] millis = new long[events.size()];
-    Arrays.fill(millis, logged);
-    for (int i = 0; i < timeSources.size() && Arrays.stream(millis).anyMatch(t -> t == 0); ) {
-      List<Address> one = List.of(timeSources.get(i));
-      try {
-        var known =
-            session.call(one, Kind.LOCAL_READ, TimesGrpc.getTimesOfMethod(), request.build());
-        Arrays.setAll(millis, at -> Math.max(millis[at], known.getTimesMillis(at)));
-        i++;
-      } catch (StatusRuntimeException | IOException failed) {
-        warn(timeSources.remove(i) + " provides no times: " + failed.getMessage());
-      } catch (InterruptedException stop) {
-        Thread.currentThread().interrupt();
-        throw new IOException("the command was interrupted", stop);
-      }
-    }
-    return millis;
   }
 
   private void print(Printer printer, Event event, long millis) throws IOException {

@@ -6,7 +6,6 @@ import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Backoff;
 import io.kvorum.client.Calls;
 import io.kvorum.client.EtcdError;
-import io.kvorum.client.KubernetesObject;
 import io.kvorum.client.KubernetesValues;
 import io.kvorum.protocol.etcdserverpb.Compare;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
@@ -22,12 +21,8 @@ import java.net.ConnectException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.LongSummaryStatistics;
-import java.util.Optional;
-import java.util.Set;
-import java.util.function.Function;
 
 /**
  * Makes the changes of a {@link Planner} in transactions that compare each key's mod_revision.
@@ -44,29 +39,17 @@ final class PlanWriter {
   private final Report report;
   private final boolean atomic;
 
-  /** Gives the keys that must exist for a change: those of an object's namespace and CRD. */
-  private final Function<KeyValue, List<ByteString>> required;
-
-  private final Set<ByteString> containers = new HashSet<>();
-
   /** The revisions of the transactions that are known to have succeeded. */
   final LongSummaryStatistics revisions = new LongSummaryStatistics();
 
   boolean lostResponse;
-  boolean sawUnreadChange;
   long changes;
 
-  PlanWriter(
-      Session session,
-      LaterDeletions deleted,
-      Report report,
-      boolean atomic,
-      Function<KeyValue, List<ByteString>> required) {
+  PlanWriter(Session session, LaterDeletions deleted, Report report, boolean atomic) {
     this.session = session;
     this.deleted = deleted;
     this.report = report;
     this.atomic = atomic;
-    this.required = required;
   }
 
   void run(Path plan, int opsMax, Progress progress) throws IOException, InterruptedException {
@@ -92,19 +75,6 @@ final class PlanWriter {
       }
     }
     write(batch, true);
-    for (ByteString key : containers) {
-      KeyValue now = read(key);
-      if (now != null && new KubernetesObject(now.getValue()).isDeleting()) {
-        var reason = Optional.of("Kubernetes is deleting it again, with its objects");
-        report.key(Report.Action.UNSAFE, key, reason, List.of());
-      } else if (now != null && now.getVersion() > 1 && now.getModRevision() > revisions.getMin()) {
-        sawUnreadChange |= !new KubernetesObject(now.getValue()).isReadable();
-      }
-    }
-  }
-
-  private KeyValue read(ByteString key) throws IOException, InterruptedException {
-    return session.keys(new KeyRange(key, ByteString.EMPTY), 0).next();
   }
 
   private void write(List<KeyValue> batch, boolean watch) throws IOException, InterruptedException {
@@ -141,28 +111,11 @@ final class PlanWriter {
       now = now == null ? KeyValue.getDefaultInstance() : now;
       if (now.getModRevision() != change.getModRevision() || deleted.contains(key.key())) {
         batch.remove(change);
-        // A controller may already have updated the object that an earlier attempt created.
-        String uid = change.getModRevision() == 0 ? new KubernetesObject(now.getValue()).uid() : "";
-        boolean created =
-            !uid.isEmpty() && uid.equals(new KubernetesObject(change.getValue()).uid());
-        if (!created && !Planner.isMade(change, now)) {
+        if (!Planner.isMade(change, now)) {
           report.key(Report.Action.CONFLICT, key.key());
         }
-      } else if (read && lacksRequired(change)) {
-        batch.remove(change);
-        var reason = Optional.of("its namespace or CRD is missing");
-        report.key(Report.Action.UNSAFE, key.key(), reason, List.of());
       }
     }
-  }
-
-  private boolean lacksRequired(KeyValue change) throws IOException, InterruptedException {
-    for (ByteString key : required.apply(change)) {
-      if (read(key) == null) {
-        return true;
-      }
-    }
-    return false;
   }
 
   private boolean commit(List<KeyValue> batch) throws IOException, InterruptedException {
@@ -170,10 +123,6 @@ final class PlanWriter {
     for (KeyValue change : batch) {
       var guard = txn.addCompareBuilder().setTarget(Compare.CompareTarget.MOD);
       guard.setKey(change.getKey()).setModRevision(change.getModRevision());
-      for (ByteString key : required.apply(change)) {
-        txn.addCompareBuilder().setKey(key).setResult(Compare.CompareResult.GREATER).setVersion(0);
-        containers.add(key);
-      }
       if (change.getVersion() == 0) {
         txn.addSuccessBuilder().getRequestDeleteRangeBuilder().setKey(change.getKey());
       } else {

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.kvorum.client.KeyStream;
 import io.kvorum.client.KubernetesObject;
 import io.kvorum.client.KubernetesValues;
-import io.kvorum.client.ObjectPlanner;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveRequest;
 import io.kvorum.protocol.mvccpb.KeyValue;
@@ -13,8 +12,6 @@ import io.kvorum.server.undo.Report.Action;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Comparator;
-import java.util.List;
-import java.util.Optional;
 
 /**
  * Compares the wanted keys with the present ones, and writes the changes as delimited pairs. The
@@ -26,8 +23,6 @@ import java.util.Optional;
  */
 record Planner(
     Session session, long base, LaterDeletions deleted, Leases leases, boolean ownLeases) {
-  private static final int SELECTION_MEBIBYTES_MAX = 128;
-
   enum Leases {
     SKIP,
     LIVE,
@@ -48,22 +43,6 @@ record Planner(
       now = order >= 0 ? target.next() : now;
     }
     return bytes;
-  }
-
-  /** Plans the creation of Kubernetes objects instead. */
-  void runObjects(
-      ByteString registry, KeyStream source, KeyStream target, OutputStream plan, Report report)
-      throws IOException, InterruptedException {
-    var objects = new ObjectPlanner(registry, SELECTION_MEBIBYTES_MAX);
-    for (var step : objects.run(source, target, deleted::contains)) {
-      var note = Optional.of(step.note()).filter(text -> !text.isEmpty());
-      List<String> diff = List.of();
-      if (step.action() == ObjectPlanner.Action.CREATE) {
-        diff = report.differences.between(KeyValue.getDefaultInstance(), step.pair());
-        step.pair().toBuilder().setModRevision(0).build().writeDelimitedTo(plan);
-      }
-      report.key(Action.valueOf(step.action().name()), step.pair().getKey(), note, diff);
-    }
   }
 
   private int compare(KeyValue old, KeyValue now, OutputStream plan, Report report)

@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.server.cli.Printer;
 import java.io.IOException;
 import java.util.Base64;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -20,7 +21,11 @@ final class Report {
     CONFLICT,
     OVERSIZED,
     EXISTS,
-    UNSAFE
+    UNSAFE,
+    CANCEL,
+    REPLACE,
+    REPLACED,
+    LOST
   }
 
   /** Whether the plan changes objects of Kubernetes, and whether one of them was being deleted. */
@@ -36,7 +41,9 @@ final class Report {
     this.differences = differences;
     this.printer = printer;
     summary.addProperty("revision", revision);
-    Stream.of(Action.values()).forEach(action -> summary.addProperty(word(action), 0));
+    // The summary has the other actions only if they occur.
+    EnumSet.range(Action.CREATE, Action.UNSAFE)
+        .forEach(action -> summary.addProperty(word(action), 0));
   }
 
   void key(Action action, ByteString key) throws IOException {
@@ -64,11 +71,12 @@ final class Report {
   }
 
   long count(Action action) {
-    return summary.get(word(action)).getAsLong();
+    return summary.has(word(action)) ? summary.get(word(action)).getAsLong() : 0;
   }
 
   boolean isIncomplete() {
-    return count(Action.CONFLICT) + count(Action.OVERSIZED) + count(Action.UNSAFE) > 0;
+    return Stream.of(Action.CONFLICT, Action.OVERSIZED, Action.UNSAFE, Action.REPLACED, Action.LOST)
+        .anyMatch(action -> count(action) > 0);
   }
 
   /** Prints a sentence, or else the summary so far with one more field. */

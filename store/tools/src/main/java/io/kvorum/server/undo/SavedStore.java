@@ -1,14 +1,12 @@
 package io.kvorum.server.undo;
 
 import io.kvorum.client.KeyStream;
-import io.kvorum.client.ObjectName;
 import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.WorkListener;
 import io.kvorum.mvcc.store.VersionedStore;
 import io.kvorum.protocol.internal.MachineState;
-import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import io.kvorum.server.backup.BucketOptions;
 import io.kvorum.server.backup.DestinationOptions;
@@ -44,7 +42,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -76,9 +73,6 @@ final class SavedStore implements AutoCloseable {
 
   /** Whether events carry the previous value. */
   boolean previous;
-
-  /** The earliest deletion in the selection that {@link #lastDeletion} has come across. */
-  long firstDeletion = Long.MAX_VALUE;
 
   long lastGapEnd;
   ScratchDirectory temporary;
@@ -321,37 +315,6 @@ final class SavedStore implements AutoCloseable {
       first = Math.max(first, Math.min(last, view.revision()) + 1);
     }
     return first;
-  }
-
-  /** Returns the revision of the last deletion of an object. It reads the newest first. */
-  long lastDeletion(ObjectName wanted) throws IOException, InterruptedException {
-    AtomicLong found = new AtomicLong();
-    Sink sink =
-        (events, _) -> {
-          for (Event event : events) {
-            if (event.getType() == Event.EventType.DELETE) {
-              ObjectName gone = ObjectName.of(range.key(), event.getKv());
-              long at = event.getKv().getModRevision();
-              found.set(wanted.means(gone) ? at : found.get());
-              firstDeletion = wanted.covers(gone) ? Math.min(firstDeletion, at) : firstDeletion;
-            }
-          }
-        };
-    if (own) {
-      new LiveHistory(session, range, false).read(1, session.revision(range), sink);
-    }
-    var starts = new TreeSet<>(chains.stream().map(SavedStore::start).toList());
-    for (long last = Long.MAX_VALUE; found.get() == 0 && isGiven() && last > 0; ) {
-      long first = starts.isEmpty() ? 1 : starts.removeLast();
-      changes(first, last, sink);
-      last = first - 1;
-    }
-    if (found.get() == 0) {
-      throw new TooOldException(
-          "no finished deletion of that object was found; check its type, namespace and name, or"
-              + " look further back with --from-backup, --time or --rev");
-    }
-    return found.get();
   }
 
   /** Replays the chain that has the first revision, or else the next, and returns its oldest. */

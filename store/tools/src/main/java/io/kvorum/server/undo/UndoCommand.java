@@ -5,11 +5,10 @@ import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Calls;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.KeyStream;
-import io.kvorum.client.KubernetesObject;
 import io.kvorum.client.ObjectName;
-import io.kvorum.client.ObjectSelection;
 import io.kvorum.client.PointInTime;
 import io.kvorum.client.ShellWords;
+import io.kvorum.kubernetes.ObjectVersion;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import io.kvorum.server.cli.ClientCommand;
 import io.kvorum.server.cli.CommandContext;
@@ -27,11 +26,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import picocli.CommandLine.Command;
@@ -61,7 +62,7 @@ public final class UndoCommand extends ClientCommand {
   @Option(names = "--prefix", description = "restore all keys that begin with KEY")
   private boolean prefix;
 
-  @Option(names = "--kubernetes", description = "KEY is a deleted object, such as namespace/shop")
+  @Option(names = "--kubernetes", description = "KEY is namespace/shop, or deletions/4-9")
   private boolean kubernetes;
 
   @Option(names = "--etcd-prefix", paramLabel = "PATH", description = "that of kube-apiserver")
@@ -101,6 +102,7 @@ public final class UndoCommand extends ClientCommand {
   private Path snapshot;
 
   @Mixin private Differences differences;
+  @Mixin private ObjectRestore objects;
   @Mixin private SavedPlan kept;
   @Mixin private SavedStore saved;
   private ConnectionOptions other;
@@ -127,8 +129,14 @@ public final class UndoCommand extends ClientCommand {
     refuse(
         kubernetes && (prefix || to != null || remote),
         "--kubernetes cannot be combined with --prefix, --to or --from-endpoints");
+    refuse(
+        !kubernetes && (objects.replace || !objects.namespaces.isEmpty()),
+        "--replace and --only-namespace need --kubernetes");
+    refuse(
+        kubernetes && ObjectSource.isGroup(key) && (time != null || snapshot != null),
+        "a group of deletions needs the history, so omit --time and --from-snapshot");
     to = to == null ? key : to;
-    KeyRange registry = KeyRange.prefix(("/" + etcdPrefix + "/").replaceAll("/+", "/"));
+    KeyRange registry = ObjectSource.registry(etcdPrefix);
     target = kubernetes ? registry : KeyRange.of(to, null, prefix, false);
     long files = Stream.of(saved.backup, snapshot).filter(file -> file != null).count();
     boolean own = !remote && files == 0;
@@ -143,7 +151,6 @@ public final class UndoCommand extends ClientCommand {
     boolean covers = own && prefix && key.startsWith(to) && !key.equals(to);
     refuse(covers, "--to contains KEY, so the source would be deleted; choose another prefix");
     refuse(other.given().lacksPassword(), "--from-user needs --from-password-file");
-    opsMax = kubernetes ? 1 : opsMax;
     continued = kept.file != null;
     refuse(
         continued && (!apply || base == 0),
@@ -165,6 +172,9 @@ public final class UndoCommand extends ClientCommand {
           !kept.bindTo(header.getClusterId(), target, base),
           "--plan is not of this cluster, KEY and --base-rev; use the command that its run"
               + " printed");
+      if (kubernetes && apply) {
+        new ControllerManager(session, registry).awaitLeader();
+      }
       store.connect(shell, session, identity, from);
       findPlan(revision);
       boolean stale = baseGiven && base < began && !Source.isReadable(session, target, base + 1);
@@ -195,6 +205,10 @@ public final class UndoCommand extends ClientCommand {
       warnOf(report.count(Action.CONFLICT), "they were written after revision " + base);
       warnOf(report.count(Action.OVERSIZED), "the server's --max-request-bytes is too low");
       warnOf(report.count(Action.UNSAFE), "they cannot come back safely");
+      warnOf(report.count(Action.REPLACED), "other objects have their names; see --replace");
+      if (apply && report.count(Action.REPLACE) > 0) {
+        warn("restart the pods that have started with a replaced Secret, ConfigMap or PVC");
+      }
       return report.isIncomplete() ? INCOMPLETE : 0;
     } catch (TooOldException failed) {
       if (TooOldException.callerHasBackups(shell)) {
@@ -227,10 +241,9 @@ public final class UndoCommand extends ClientCommand {
   /** Once the deletion is compacted, only the plan of an interrupted run has its objects. */
   private Source objectsOrPlan(Session session, long millis)
       throws IOException, InterruptedException {
-    KeyRange crds = KeyRange.prefix(ObjectName.definitions(target.key()).toStringUtf8());
-    ObjectName wanted = ObjectName.parse(key).expand(session.keys(crds, 0)::next);
+    ObjectSource history = new ObjectSource(session, target, saved, this::warn);
     try {
-      return objects(session, wanted, millis);
+      return ObjectSource.isGroup(key) ? history.group(key) : named(session, history, millis);
     } catch (TooOldException compacted) {
       if (revision == 0 && millis == 0 && !TooOldException.callerHasBackups(shell)) {
         findPlan(SavedPlan.ANY_REVISION);
@@ -238,73 +251,33 @@ public final class UndoCommand extends ClientCommand {
       if (kept.exists()) {
         return savedChanges();
       }
-      throw new TooOldException(presence(session, wanted) + compacted.getMessage());
+      throw compacted;
     }
   }
 
-  /** Returns the start of an error if the named object is in the cluster. */
-  private String presence(Session session, ObjectName wanted)
+  private Source named(Session session, ObjectSource history, long millis)
       throws IOException, InterruptedException {
-    KeyStream live = session.keys(target, 0)::next;
-    for (KeyValue pair; (pair = live.next()) != null; ) {
-      if (wanted.means(ObjectName.of(target.key(), pair))) {
-        if (new KubernetesObject(pair.getValue()).isDeleting()) {
-          throw new IOException(
-              key
-                  + " is still being deleted, and can come back only once it is gone; kubectl"
-                  + " describe shows the finalizers that it waits for");
-        }
-        return key + " exists, and ";
-      }
+    KeyRange crds = KeyRange.prefix(ObjectName.definitions(target.key()).toStringUtf8());
+    ObjectName wanted = ObjectName.parse(key).expand(session.keys(crds, 0)::next);
+    Optional<ObjectVersion> live = history.live(wanted);
+    boolean deleting = live.isPresent() && live.get().object().isDeleting();
+    if (deleting && live.get().isStorage()) {
+      Deque<KeyValue> only = new ArrayDeque<>(List.of(live.get().pair()));
+      return new Source("the pending deletion", only.getFirst().getModRevision(), 0, only::poll);
     }
-    return "";
-  }
-
-  private Source objects(Session session, ObjectName wanted, long millis)
-      throws IOException, InterruptedException {
     Source state;
     if (snapshot != null || millis > 0) {
       // The printed command must also be able to go further back than the backup of that time.
       String named = saved.id;
       state = source(session, target, millis);
       saved.id = saved.own ? named : saved.id;
+    } else if (revision > 0) {
+      state = saved.at(target, revision);
     } else {
-      state = saved.at(target, revision > 0 ? revision : saved.lastDeletion(wanted) - 1);
+      Instant now = PointInTime.systemClock().instant();
+      state = saved.at(target, history.lastDeletion(wanted, live, now) - 1);
     }
-    var selection = ObjectSelection.find(target.key(), wanted, state.keys(), state.revision());
-    KeyRange root = new KeyRange(selection.root().getKey(), ByteString.EMPTY);
-    boolean chosen = snapshot != null || millis > 0 || revision > 0;
-    long at = state.revision();
-    if (!chosen && !apply && selection.isEncryptedNamespace()) {
-      warn(
-          "the namespace is encrypted, so the start of its deletion is an estimate; if the"
-              + " source's time is not just before it, give --time or --rev");
-      at = selection.estimateBeforeDeletion(at, it -> saved.at(target, it).keys());
-    } else {
-      at = selection.beforeDeletion(at, chosen, it -> saved.at(root, it).keys().next());
-    }
-    if (saved.firstDeletion <= at) {
-      warn(
-          "objects of this selection were also deleted earlier, and are left out; to see them,"
-              + " preview with --rev="
-              + beforeFirstDeletion(selection));
-    }
-    Source all = saved.at(target, at);
-    return new Source(all.name(), at, all.timeMillis(), selection.narrow(all.keys()));
-  }
-
-  /** A given --rev moves back to before a deletion only if the namespace can be read. */
-  private long beforeFirstDeletion(ObjectSelection selection)
-      throws IOException, InterruptedException {
-    long last = saved.firstDeletion - 1;
-    try {
-      return selection.isEncryptedNamespace()
-          ? selection.estimateBeforeDeletion(last, it -> saved.at(target, it).keys())
-          : last;
-    } catch (TooOldException compacted) {
-      warn("the following revision may lie within a deletion, whose start is compacted");
-      return last;
-    }
+    return history.named(wanted, state, snapshot != null || millis > 0 || revision > 0, apply);
   }
 
   private Source source(Session origin, KeyRange from, long millis)
@@ -345,8 +318,9 @@ public final class UndoCommand extends ClientCommand {
       try (var in = kept.open();
           var out = new BufferedOutputStream(Files.newOutputStream(plan))) {
         KeyStream planned = () -> KeyValue.parseDelimitedFrom(in);
-        planner.runObjects(target.key(), planned, session.keys(target, 0)::next, out, report);
+        objects.plan(planner, target, planned, out, report);
       }
+      objects.checkCollector(true, report);
       write(plan, session, deleted, report, before, false);
       return;
     } else if (kept.exists() && (!deleted.complete || saved.isGiven())) {
@@ -357,11 +331,10 @@ public final class UndoCommand extends ClientCommand {
     long bytes = 0;
     OutputStream file = apply ? Files.newOutputStream(plan) : OutputStream.nullOutputStream();
     try (OutputStream out = new BufferedOutputStream(file)) {
-      KeyStream present = session.keys(target, 0)::next;
       if (kubernetes) {
-        planner.runObjects(target.key(), renamed(source.keys()), present, out, report);
+        objects.plan(planner, target, renamed(source.keys()), out, report);
       } else {
-        bytes = planner.run(renamed(source.keys()), present, out, report);
+        bytes = planner.run(renamed(source.keys()), session.keys(target, 0)::next, out, report);
       }
     } catch (StatusRuntimeException failed) {
       if (!kept.exists() || !EtcdError.COMPACTED.is(failed.getStatus())) {
@@ -375,17 +348,28 @@ public final class UndoCommand extends ClientCommand {
         expectedHash != null && !expectedHash.equals(hash),
         "the source differs from the preview, so nothing was written; preview again");
     long creates = report.count(Action.CREATE);
-    long changes = report.count(Action.CHANGE);
+    long changes =
+        Stream.of(Action.CHANGE, Action.CANCEL, Action.REPLACE).mapToLong(report::count).sum();
     long deletes = report.count(Action.DELETE);
     long total = creates + changes + deletes;
     if (report.hasDeleting) {
       warn("Kubernetes will delete the objects marked 'being deleted' again; use --kubernetes");
     }
-    int room = report.hasObjects ? 1 : opsMax;
+    int room = report.hasObjects || kubernetes ? 1 : opsMax;
     boolean atomic = total <= 1 || (total <= room && bytes <= PlanWriter.TXN_BYTES_MAX);
+    // The replacement of an object takes two transactions.
+    atomic &= report.count(Action.REPLACE) == 0;
     String mode = atomic ? "atomic" : "not atomic";
     String counts = creates + " to create, " + changes + " to change, " + deletes + " to delete";
     report.say(counts + " (" + mode + ")", "mode", mode);
+    if (report.count(Action.REPLACED) > 0) {
+      String with = " --rev=" + source.revision() + " --replace --target=" + identity;
+      String preview = commands().of(key, name -> !name.matches(NOT_COPIED), with);
+      report.say("To preview deleting the replacements, run:\n  " + preview, "preview", preview);
+    }
+    if (kubernetes) {
+      objects.checkCollector(apply, report);
+    }
     if (total > 0 && !(apply && atomic)) {
       String pins = " --rev=" + source.revision() + " --base-rev=" + base + " --apply";
       pins += " --target=" + identity + " --hash=" + hash;
@@ -418,9 +402,14 @@ public final class UndoCommand extends ClientCommand {
       long before,
       boolean atomic)
       throws IOException, InterruptedException {
-    Function<KeyValue, List<ByteString>> required =
-        it -> kubernetes ? ObjectName.of(target.key(), it).requiredKeys(target.key()) : List.of();
-    PlanWriter writer = new PlanWriter(session, deleted, report, atomic, required);
+    if (kubernetes) {
+      // The saved changes stay for what a repeated run may bring back.
+      continued |= objects.write(report);
+      String result = report.isIncomplete() ? "Partly done" : "Done";
+      report.say(result + ". To undo this run, delete the objects with kubectl.", "undo", null);
+      return;
+    }
+    PlanWriter writer = new PlanWriter(session, deleted, report, atomic);
     try {
       writer.run(
           plan, opsMax, new Progress(shell.err(), "writing", Files.size(plan), System::nanoTime));
@@ -429,11 +418,6 @@ public final class UndoCommand extends ClientCommand {
       throw failed;
     }
     printReverse(writer, before, session, report);
-    if (writer.sawUnreadChange) {
-      warn(
-          "an encrypted namespace or CRD has changed during this run, which may be another"
-              + " deletion; check it with kubectl get");
-    }
     if (!deleted.complete) {
       warn("a compaction may have hidden that a restored key was created and deleted meanwhile");
     }
@@ -441,11 +425,6 @@ public final class UndoCommand extends ClientCommand {
 
   private void printReverse(PlanWriter writer, long before, Session session, Report report)
       throws IOException, InterruptedException {
-    if (kubernetes) {
-      String result = report.isIncomplete() ? "Partly done" : "Done";
-      report.say(result + ". To undo this run, delete the objects with kubectl.", "undo", null);
-      return;
-    }
     var made = writer.revisions;
     boolean alone =
         !continued && !writer.lostResponse && made.getMax() - made.getMin() + 1 == made.getCount();

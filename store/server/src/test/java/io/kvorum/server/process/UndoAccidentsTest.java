@@ -1,0 +1,378 @@
+package io.kvorum.server.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.Status;
+import io.kvorum.protocol.mvccpb.KeyValue;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Plays the part of Kubernetes in accidents, and undoes them with the printed commands. */
+class UndoAccidentsTest {
+  private static final String MARKED = ",'deletionTimestamp':'2099-01-01T00:00:00Z'";
+  private static final String LEASE = "leases/kube-system/kube-controller-manager";
+  private static final String CLAIM = "persistentvolumeclaims/shop/data-db-0";
+  private static final String VOLUME = "persistentvolumes/pv";
+  private static final String CRD = "apiextensions.k8s.io/customresourcedefinitions/dbs.a.io";
+
+  @TempDir Path temp;
+  private UndoWorld world;
+
+  @BeforeEach
+  void start() throws Exception {
+    world = new UndoWorld(temp.resolve("member"));
+    world.kubernetesFlags += " --scratch=" + temp;
+    put("namespaces/shop", "", "");
+    lead("first", 1);
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    world.close();
+  }
+
+  private static String name(String key) {
+    return key.replaceFirst(".*/", "");
+  }
+
+  /** The UID is the name, unless the metadata has one. */
+  private long put(String key, String metadata, String rest) {
+    String uid = metadata.contains("'UID'") ? "" : ",'uid':'" + name(key) + "'";
+    String version = key.startsWith("a.io/") ? "a.io/v1" : "v1";
+    String json =
+        "{'apiVersion':'%s','kind':'Kind','metadata':{'name':'%s'%s%s}%s}"
+            .formatted(version, name(key), uid, metadata.replace("'UID'", "'uid'"), rest);
+    return world.put("/registry/" + key, json.replace('\'', '"'));
+  }
+
+  private static String ownedBy(String... names) {
+    List<String> references = new ArrayList<>();
+    for (String name : names) {
+      references.add(
+          "{'apiVersion':'v1','kind':'Kind','name':'%s','uid':'%s','controller':%s}"
+              .formatted(name, name, references.isEmpty()));
+    }
+    return ",'ownerReferences':[" + String.join(",", references) + "]";
+  }
+
+  private void lead(String holder, int second) {
+    String spec = ",'spec':{'holderIdentity':'%s','acquireTime':'2027-01-01T00:00:0%dZ'}";
+    put(LEASE, "", spec.formatted(holder, second));
+  }
+
+  private void volume(String metadata, String policy, String phase) {
+    String claim = "'claimRef':{'namespace':'shop','name':'data-db-0','uid':'data-db-0'}";
+    String rest = ",'spec':{%s,'persistentVolumeReclaimPolicy':'%s'},'status':{'phase':'%s'}";
+    put(VOLUME, metadata, rest.formatted(claim, policy, phase));
+  }
+
+  private void claim(String metadata) {
+    put(CLAIM, metadata, ",'spec':{'volumeName':'pv'}");
+  }
+
+  private void statefulSet() {
+    String templates = "'volumeClaimTemplates':[{'metadata':{'name':'data'}}]";
+    put("statefulsets/shop/db", "", ",'spec':{" + templates + "},'status':{'replicas':1}");
+  }
+
+  private void delete(String... keys) {
+    for (String key : keys) {
+      assertThat(world.delete("/registry/" + key).getDeleted()).as(key).isPositive();
+    }
+  }
+
+  private String value(String key) {
+    return world.values("/registry/" + key, 0).get("/registry/" + key);
+  }
+
+  private Map<String, String> objects() {
+    Map<String, String> all = world.values("/registry/", 0);
+    all.remove("/registry/" + LEASE);
+    return all;
+  }
+
+  private CommandRun preview() throws Exception {
+    return world.runPrinted(world.run("deleted --since=2h").output());
+  }
+
+  private CommandRun undo() throws Exception {
+    return world.runPrinted(preview().output());
+  }
+
+  /** Records each put of the following commands as its key and its value. */
+  private List<String> recordWrites() {
+    List<String> writes = new CopyOnWriteArrayList<>();
+    world.intervene(
+        txn -> {
+          var put = txn.getSuccess(0).getRequestPut();
+          writes.add(name(put.getKey().toStringUtf8()) + " " + put.getValue().toStringUtf8());
+          return world.kv.txn(txn);
+        });
+    return writes;
+  }
+
+  @Test
+  void aGroupComesBackFromBeforeItsMarksAndAnEarlierDeletionStays() throws Exception {
+    put("namespaces/bank", "", "");
+    put("secrets/shop/leaked", "", "");
+    put("secrets/shop/password", "", ",'data':{'a':'old'}");
+    put("clusterroles/reader", "", "");
+    put("deployments/bank/web", "", "");
+    put("replicasets/bank/web-1", ownedBy("web"), "");
+    put("pods/bank/web-1-a", ownedBy("web-1"), "");
+    delete("pods/bank/web-1-a", "secrets/shop/leaked");
+    put("secrets/shop/password", "", ",'data':{'a':'new'}");
+    put("secrets/shop/sh.helm.release.v1.a.v2", ",'labels':{'status':'deployed'}", "");
+    Map<String, String> before = objects();
+    put("secrets/shop/sh.helm.release.v1.a.v2", ",'labels':{'status':'uninstalling'}", "");
+    put("deployments/bank/web", MARKED, "");
+    delete("clusterroles/", "secrets/shop/password", "replicasets/", "deployments/", "secrets/");
+
+    assertThat(world.run("deleted --since=2h").output().lines().filter(it -> !it.startsWith(" ")))
+        .map(line -> line.replaceFirst("\\S+  ", ""))
+        .containsExactly(
+            "1 secrets in shop",
+            "1 clusterroles, 1 deployments, 1 replicasets, 2 secrets in bank, shop");
+    assertThat(undo().output()).contains("watching them for 1ms", "Done.");
+    assertThat(objects()).isEqualTo(before);
+  }
+
+  @Test
+  void aGroupComesBackFromBackupsAndCanBeNarrowed() throws Exception {
+    String backups = temp.resolve("backups").toString();
+    world.run("backup --destination=" + backups).output();
+    put("namespaces/bank", "", "");
+    put("secrets/shop/a", "", "");
+    put("secrets/bank/b", "", "");
+    delete("secrets/shop/", "secrets/bank/");
+    world.compact();
+    assertThat(world.run("deleted --since=2h").error(0)).contains("--from-backup");
+
+    String listed = world.run("deleted --since=2h --from-backup=" + backups).output();
+    world
+        .runPrinted(world.runPrinted(listed.stripTrailing() + " --only-namespace=bank").output())
+        .output();
+
+    assertThat(world.values("/registry/secrets/", 0)).containsOnlyKeys("/registry/secrets/bank/b");
+  }
+
+  @Test
+  void aClaimPrecedesItsOwnerWithoutTheReferenceAndOnlyAfterANewLeader() throws Exception {
+    volume("", "Retain", "Bound");
+    statefulSet();
+    claim(ownedBy("db"));
+    put("controllerrevisions/shop/db-1", ownedBy("db"), "");
+    Map<String, String> before = objects();
+    lead("too early", 2);
+    delete("statefulsets/", "controllerrevisions/", CLAIM);
+    List<String> writes = recordWrites();
+
+    String preview = preview().output();
+    assertThat(preview).contains("\n  kubectl -n kube-system patch lease");
+    lead("too early", 3);
+    assertThat(world.runPrinted(preview).error(1)).contains("nothing was written");
+    assertThat(writes).isEmpty();
+    lead("second", 4);
+    world.runPrinted(preview).output();
+
+    assertThat(writes)
+        .map(write -> write.split(" ")[0] + (write.contains("ownerReferences") ? " owned" : ""))
+        .containsExactly("data-db-0", "db-1", "db", "data-db-0 owned", "db-1 owned");
+    assertThat(objects()).isEqualTo(before);
+  }
+
+  @Test
+  void anInterruptedRunStillAddsTheReferences() throws Exception {
+    put("deployments/shop/web", "", "");
+    put("replicasets/shop/web-1", ownedBy("web"), "");
+    Map<String, String> before = objects();
+    delete("deployments/", "replicasets/");
+    world.intervene(
+        txn -> {
+          if (value("deployments/shop/web") != null) {
+            world.onTxn = world.kv::txn;
+            throw Status.ABORTED.asRuntimeException();
+          }
+          return world.kv.txn(txn);
+        });
+    String preview = preview().output();
+    world.runPrinted(preview).error(1);
+    world.compact();
+
+    world.runPrinted(preview).output();
+
+    assertThat(objects()).isEqualTo(before);
+  }
+
+  @Test
+  void anObjectGetsBothOwnersBack() throws Exception {
+    put("configmaps/shop/a", "", "");
+    put("configmaps/shop/b", "", "");
+    put("secrets/shop/s", ownedBy("a", "b"), "");
+    Map<String, String> before = objects();
+    delete("configmaps/shop/a");
+    put("secrets/shop/s", ownedBy("b"), "");
+    delete("configmaps/shop/b", "secrets/shop/s");
+    lead("second", 2);
+
+    undo().output();
+
+    assertThat(objects()).isEqualTo(before);
+  }
+
+  @Test
+  void aVolumeGetsItsPolicyBackOnlyWithItsClaim() throws Exception {
+    volume("", "Delete", "Bound");
+    claim("");
+    Map<String, String> before = objects();
+    delete(VOLUME, CLAIM);
+    List<String> writes = recordWrites();
+
+    world.run("undo --kubernetes pv/pv --apply").output();
+    assertThat(value(VOLUME)).contains("Retain");
+    delete(VOLUME);
+    undo().output();
+
+    assertThat(writes)
+        .map(write -> write.split(" ")[0] + (write.contains("Delete") ? " Delete" : ""))
+        .containsExactly("pv", "pv", "data-db-0", "pv Delete");
+    assertThat(objects()).isEqualTo(before);
+  }
+
+  @Test
+  void nothingComesBackThatWouldGetAnEmptyVolume() throws Exception {
+    put(CRD, "", ",'spec':{'versions':[{'name':'v1'}]}");
+    put("a.io/dbs/shop/cluster", "", "");
+    volume("", "Delete", "Bound");
+    statefulSet();
+    claim(ownedBy("cluster"));
+    put("secrets/shop/other", "", "");
+    delete("a.io/", "statefulsets/", "secrets/", CLAIM);
+    volume("", "Delete", "Released");
+    delete(VOLUME);
+
+    CommandRun run = undo();
+
+    run.error(3);
+    assertThat(run.out())
+        .contains(
+            "pv (Kubernetes has reclaimed it",
+            "data-db-0 (its volume is gone",
+            "db (it would get an empty PVC data-db-0",
+            "cluster (it would get an empty PVC");
+    assertThat(objects()).hasSize(3).containsKey("/registry/secrets/shop/other");
+  }
+
+  @Test
+  void thePendingDeletionOfAClaimAndItsVolumeIsCancelled() throws Exception {
+    volume("", "Delete", "Bound");
+    claim("");
+    Map<String, String> before = objects();
+    claim(MARKED);
+    volume(MARKED, "Delete", "Bound");
+    assertThat(undo().output()).contains("cancel /registry/" + CLAIM, "cancel /registry/" + VOLUME);
+    assertThat(objects()).isEqualTo(before);
+
+    claim(MARKED);
+    world.compact();
+    world.runPrinted(world.run("undo --kubernetes pvc/shop/data-db-0").output()).output();
+    assertThat(objects()).isEqualTo(before);
+  }
+
+  @Test
+  void aReplacementIsShownAndGoesOnlyOnRequest() throws Exception {
+    put("secrets/shop/password", "", ",'data':{'a':'real'}");
+    String real = value("secrets/shop/password");
+    delete("secrets/");
+    put("secrets/shop/password", ",'UID':'second'", "");
+    delete("secrets/");
+    put("secrets/shop/password", ",'UID':'third'", "");
+    String undo = "undo --kubernetes secret/shop/password";
+
+    String earlier =
+        world.run(undo).error(3).replaceFirst("(?s).*UID password.*( --rev=\\d+).*", "$1");
+    CommandRun shown = world.run(undo + earlier + " --apply");
+    shown.error(3);
+    assertThat(shown.out()).contains("replaced /registry/secrets/shop/password", "UID third");
+    assertThat(value("secrets/shop/password")).contains("third");
+    world.runPrinted(world.runPrinted(shown.out()).output()).output();
+
+    assertThat(world.pairs("/registry/secrets/", 0)).map(KeyValue::getVersion).containsExactly(1L);
+    assertThat(value("secrets/shop/password")).isEqualTo(real);
+  }
+
+  @Test
+  void aReplacementThatHoldsAVolumeStays() throws Exception {
+    statefulSet();
+    delete("statefulsets/");
+    put("statefulsets/shop/db", ",'UID':'new'", "");
+    volume("", "Delete", "Bound");
+    claim(ownedBy("new"));
+
+    CommandRun run = world.run("undo --kubernetes sts/shop/db --replace --apply");
+
+    run.error(3);
+    assertThat(run.out()).contains("set that PV to Retain first");
+    assertThat(value("statefulsets/shop/db")).contains("new");
+  }
+
+  @Test
+  void nothingIsWrittenThatTheApiServerCannotReadOrThatStopsRequests() throws Exception {
+    String service = "'clientConfig':{'service':{'namespace':'shop','name':'hook'}}";
+    put(CRD, "", ",'spec':{'versions':[{'name':'v2'}]}");
+    put("a.io/dbs/shop/old", "", "");
+    put(
+        "validatingwebhookconfigurations/w",
+        "",
+        ",'webhooks':[{'failurePolicy':'Fail'," + service + "}]");
+    put("volumeattachments/a", "", "");
+    world.put("/registry/secrets/shop/old", "k8s:enc:aesgcm:v1:key1:text");
+    delete("a.io/", "validatingwebhookconfigurations/", "volumeattachments/", "secrets/");
+    world.put("/registry/secrets/shop/new", "k8s:enc:aesgcm:v1:key2:text");
+    Map<String, String> before = objects();
+
+    CommandRun run = world.runPrinted(world.run("deleted").output().stripTrailing() + " --apply");
+
+    run.error(3);
+    assertThat(run.out())
+        .contains("add that version to its CRD", "its Service is gone", "k8s:enc:aesgcm:v1:key1:");
+    assertThat(objects()).isEqualTo(before);
+  }
+
+  @Test
+  void anObjectThatDoesNotStayIsNamedButNotOneThatControllersRemake() throws Exception {
+    put("secrets/shop/a", "", "");
+    put("secrets/shop/b", "", "");
+    put("deployments/shop/web", "", "");
+    put("replicasets/shop/web-1", ownedBy("web"), "");
+    put("pods/shop/p", ownedBy("web-1"), "");
+    put("configmaps/shop/of-pod", ownedBy("p").replace("Kind", "Pod"), "");
+    put("namespaces/shop", MARKED, "");
+    delete("secrets/", "deployments/", "replicasets/", "pods/", "configmaps/", "namespaces/");
+    world.intervene(
+        txn -> {
+          var response = world.kv.txn(txn);
+          if (value("deployments/shop/web") != null) {
+            delete("secrets/", "replicasets/");
+            put("secrets/shop/b", ",'UID':'other'", "");
+          }
+          return response;
+        });
+
+    CommandRun run = undo();
+
+    run.error(3);
+    assertThat(run.out()).contains("Partly done").doesNotContain("unsafe");
+    assertThat(run.out().lines().filter(line -> line.startsWith("lost")))
+        .containsExactly(
+            "lost /registry/secrets/shop/a (it was deleted again; Kind a)",
+            "lost /registry/secrets/shop/b (it was replaced; Kind b)");
+  }
+}
