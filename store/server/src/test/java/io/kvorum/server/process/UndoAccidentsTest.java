@@ -257,8 +257,10 @@ class UndoAccidentsTest {
     delete("a.io/", "statefulsets/", "secrets/", CLAIM);
     volume("", "Delete", "Released");
     delete(VOLUME);
+    CommandRun preview = preview();
+    preview.error(3);
 
-    CommandRun run = undo();
+    CommandRun run = world.runPrinted(preview.out());
 
     run.error(3);
     assertThat(run.out())
