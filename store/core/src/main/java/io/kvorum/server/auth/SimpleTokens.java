@@ -19,13 +19,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Tokens of 16 random letters and the log index of the log-in. Each member keeps them in memory, up to {@value #TOKENS_MAX}; the user with the most tokens loses those that end first. Each
+ * Tokens of 15 random letters, two dots and the log index of the log-in. Each member keeps them in memory, up to {@value #TOKENS_MAX}; the user with the most tokens loses those that end first. Each
  * use on a member renews the time there.
  */
 public final class SimpleTokens implements Tokens, TokenEvents {
   static final int TOKENS_MAX = 100_000;
 
-  private static final int LETTERS = 16;
+  private static final int PREFIX_LENGTH = 16;
   private static final int EVICTED_AT_ONCE = 8;
 
   /** A token changes its place in the order at most once in this time, so that most uses take no lock. */
@@ -115,7 +115,7 @@ public final class SimpleTokens implements Tokens, TokenEvents {
   @Override
   public long knownFrom(String token) {
     int dot = token.lastIndexOf('.');
-    if (dot != LETTERS) {
+    if (dot != PREFIX_LENGTH) {
       return 0;
     }
     try {
@@ -127,11 +127,12 @@ public final class SimpleTokens implements Tokens, TokenEvents {
 
   @Override
   public String random() {
-    StringBuilder letters = new StringBuilder(LETTERS);
-    for (int i = 0; i < LETTERS; i++) {
+    StringBuilder letters = new StringBuilder(PREFIX_LENGTH);
+    for (int i = 0; i < PREFIX_LENGTH - 1; i++) {
       letters.append(ALPHABET.charAt(random.nextInt(ALPHABET.length())));
     }
-    return letters.toString();
+    // etcd rejects a token with two dots at once. With one, it would hold each call until its own log reached the index, so a client that goes back to etcd would never log in again.
+    return letters.append('.').toString();
   }
 
   @Override

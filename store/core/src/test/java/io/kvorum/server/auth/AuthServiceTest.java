@@ -198,7 +198,7 @@ class AuthServiceTest {
   void a_user_who_logged_in_does_what_it_may_with_any_form_of_the_token() {
     String token = bob();
 
-    assertThat(token).matches("[a-zA-Z]{16}\\.\\d+");
+    assertThat(token).matches("[a-zA-Z]{15}\\.\\.\\d+");
     with(kv(), token).put(put("a"));
     assertThat(with(kv(), "authorization", token).range(range("a")).getCount()).isEqualTo(1);
     assertThat(with(kv(), "authorization", "Bearer " + token).range(range("a").toBuilder().setSerializable(true).build()).getCount()).isEqualTo(1);
