@@ -82,24 +82,26 @@ func goBack(t *testing.T, m *local.Member) {
 	t.Fatalf("%s has not logged the way back: %s", m.Name, m.Tail())
 }
 
+func digests(t *testing.T, m *local.Member) map[string][sha256.Size]byte {
+	t.Helper()
+	all := map[string][sha256.Size]byte{}
+	must(t, filepath.WalkDir(m.Dir, func(path string, entry fs.DirEntry, err error) error {
+		var content []byte
+		if err == nil && !entry.IsDir() {
+			content, err = os.ReadFile(path)
+		}
+		all[path] = sha256.Sum256(content)
+		return err
+	}))
+	return all
+}
+
 // refusedUnchanged also checks that the refusal has left every file as it was.
 func refusedUnchanged(t *testing.T, c *local.Cluster, m *local.Member, phrases ...string) {
 	t.Helper()
-	digests := func() map[string][sha256.Size]byte {
-		all := map[string][sha256.Size]byte{}
-		must(t, filepath.WalkDir(m.Dir, func(path string, entry fs.DirEntry, err error) error {
-			var content []byte
-			if err == nil && !entry.IsDir() {
-				content, err = os.ReadFile(path)
-			}
-			all[path] = sha256.Sum256(content)
-			return err
-		}))
-		return all
-	}
-	before := digests()
+	before := digests(t, m)
 	refused(t, c, *server, m, phrases...)
-	if !maps.Equal(before, digests()) {
+	if !maps.Equal(before, digests(t, m)) {
 		t.Fatalf("the refusal has changed %s", m.Dir)
 	}
 }

@@ -30,7 +30,7 @@ public final class ScratchDirectory implements Closeable {
 
   /** The random number is longer than a date and time in the name of a user's own directory. */
   private static final Pattern NAMES =
-      Pattern.compile("kvorum-(agent|backup|verify|undo|segment)-[0-9]{15,20}(\\.tmp)?");
+      Pattern.compile("kvorum-(agent|backup|verify|undo|rehearse|segment)-[0-9]{15,20}(\\.tmp)?");
 
   private static final Duration UNLOCKED_AGE = Duration.ofDays(1);
   private static final int DELETE_ATTEMPTS = 5;
@@ -46,7 +46,7 @@ public final class ScratchDirectory implements Closeable {
     this.warnings = warnings;
   }
 
-  /** Creates the directory of "backup", "verify" or "undo", and removes abandoned ones. */
+  /** Creates the directory of a command that {@link #NAMES} lists, and removes abandoned ones. */
   public static ScratchDirectory create(Path parent, String command, PrintStream err)
       throws IOException {
     if (!Files.isWritable(parent) || !CheckedFiles.isDirectory(parent)) {

@@ -19,6 +19,7 @@ import io.kvorum.server.cli.PutCommand;
 import io.kvorum.server.cli.QuotaDeleteCommand;
 import io.kvorum.server.cli.QuotaListCommand;
 import io.kvorum.server.cli.QuotaSetCommand;
+import io.kvorum.server.cli.RehearseCommand;
 import io.kvorum.server.cli.ReloadCommand;
 import io.kvorum.server.cli.ServicesDrainCommand;
 import io.kvorum.server.cli.ServicesListCommand;
@@ -200,6 +201,7 @@ final class CommandDispatcher {
           case "services weight" -> new ServicesWeightCommand(shell).commandLine();
           case "top" -> new TopCommand(shell).commandLine();
           case "reload" -> new ReloadCommand(shell).commandLine();
+          case "rehearse" -> new RehearseCommand(shell).commandLine();
           case "standby" -> new StandbyCommand(shell).commandLine();
           case "promote" -> new PromoteCommand(shell).commandLine();
           case "dump-log" -> new CommandLine(new DumpLogCommand(out, err));

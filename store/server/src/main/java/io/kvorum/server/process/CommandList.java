@@ -78,6 +78,7 @@ final class CommandList {
                   new Entry("backup", "Take a backup; also: backup run, list, prune, delete"),
                   new Entry("verify", "Check that a backup can be restored"),
                   new Entry("restore", "Create a data directory from a backup or a point in time"),
+                  new Entry("rehearse", "Check a migration while etcd still serves"),
                   new Entry("import", "Create a data directory from an etcd snapshot"),
                   new Entry("export", "Write an etcd snapshot of a stopped member"),
                   new Entry("standby", "Show a standby's state and lag; also: standby follow"),
@@ -121,6 +122,7 @@ final class CommandList {
       backup delete --destination /backups --id before-upgrade
       verify --destination /backups --latest
       restore --destination /backups --time 20m --data-dir m1.data
+      rehearse --unit etcd --endpoints 127.0.0.1:2379
       import snapshot.db --data-dir m1.data
       export m1.data snapshot.db
       standby --endpoints standby:2379
