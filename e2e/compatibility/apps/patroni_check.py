@@ -14,7 +14,7 @@ import threading
 import time
 import urllib.error
 import urllib.request
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -72,9 +72,9 @@ class Node:
             )
         )
 
-    def start(self) -> None:
+    def start(self, as_user: Sequence[str] = ()) -> None:
         with self.log.open("ab") as log:
-            command = [str(Path(sys.executable).with_name("patroni")), str(self.config)]
+            command = [*as_user, str(Path(sys.executable).with_name("patroni")), str(self.config)]
             self.process = subprocess.Popen(command, stdout=log, stderr=log, start_new_session=True)
 
     def kill(self) -> None:

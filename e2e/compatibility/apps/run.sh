@@ -4,6 +4,7 @@
 #                                pod-dns (glibc, musl, Go, HAProxy and nginx with the agent's DNS server; needs root)
 #                           PROGRAM: a server that takes etcd's flags (default: the built distribution)
 #                           patroni-through-agent is patroni with authentication and an agent
+#                           patroni-migration moves Patroni from the etcd 3.5 in PEERS_BIN/3.5 to PROGRAM, and back
 #   run.sh APP install      only installs
 # Installs what the application needs: Debian's packages as root, the rest from its registry into e2e/compatibility/apps/bin (APPS_BIN), where it stays.
 # As root everything runs in a network namespace of its own; the ports are free ones, except 2379 and 2380, which the tests of rust name.
@@ -22,11 +23,12 @@ packages() { # FILE PACKAGE...: installs the packages when the file, which is on
 	[ "$(id -u)" = 0 ] && command -v apt-get >/dev/null || { echo "run.sh: $file is missing: install $*" >&2; exit 1; }
 	apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "$@"
 }
-python_packages() {
-	[ -e "$tools/venv/done" ] && cmp -s "$here/requirements.txt" "$tools/venv/done" && return
-	python3 -m venv --clear "$tools/venv"
-	"$tools/venv/bin/pip" -q install -r "$here/requirements.txt"
-	cp "$here/requirements.txt" "$tools/venv/done"
+python_packages() { # SUFFIX of the requirements and of their environment
+	local venv=$tools/venv$1 requirements=$here/requirements$1.txt
+	[ -e "$venv/done" ] && cmp -s "$requirements" "$venv/done" && return
+	python3 -m venv --clear "$venv"
+	"$venv/bin/pip" -q install -r "$requirements"
+	cp "$requirements" "$venv/done"
 }
 crate() { # its own tests, from its published source
 	local version=0.21.1 manifest
@@ -50,10 +52,14 @@ if [ -z "${APP_WORK:-}" ]; then
 	case $app in
 	patroni | patroni-through-agent)
 		packages "/usr/lib/postgresql/*/bin/initdb" postgresql
-		python_packages
+		python_packages ""
+		;;
+	patroni-migration)
+		packages "/usr/lib/postgresql/*/bin/initdb" postgresql
+		python_packages -migration
 		;;
 	coredns)
-		python_packages
+		python_packages ""
 		"$here/../../kubernetes/k8s/build.sh" dns
 		;;
 	rust)
@@ -64,7 +70,7 @@ if [ -z "${APP_WORK:-}" ]; then
 	node) [ -e "$tools/node_modules/etcd3" ] || npm install --silent --no-fund --no-audit --no-package-lock --prefix "$tools" etcd3@1.1.2 ;;
 	pod-dns)
 		unshare --net --mount true || { echo "run.sh: pod-dns needs root, with network and mount namespaces" >&2; exit 1; }
-		python_packages
+		python_packages ""
 		gcc -o "$tools/resolve-glibc" "$here/resolve.c"
 		musl-gcc -static -o "$tools/resolve-musl" "$here/resolve.c"
 		CGO_ENABLED=0 go -C "$here" build -o "$tools/resolve-go" resolve.go
@@ -92,17 +98,25 @@ fi
 cluster=$here/../../cluster rc=0 members=3 port=0 options=()
 [ "$app" != rust ] || members=1 port=2379 options=(--auth-token-ttl 2) # as its tests want it, with a user root
 [ "$app" != patroni-through-agent ] || members=1
-endpoints=$("$cluster" start "$program" "$APP_WORK/store" $members $port ${options[@]+"${options[@]}"})
 trap '"$cluster" stop "$APP_WORK/store"' EXIT
-case $app in
-patroni | patroni-through-agent)
+if [[ $app = patroni* ]]; then
 	as=()
+	mkdir "$APP_WORK/patroni"
 	if [ "$(id -u)" = 0 ]; then # PostgreSQL refuses to run as root; its user may read what root has installed, wherever that is
-		install -d -o postgres "$APP_WORK/patroni"
+		chown postgres "$APP_WORK/patroni"
 		as=(setpriv --reuid postgres --regid postgres --init-groups --inh-caps +dac_read_search --ambient-caps +dac_read_search env HOME="$APP_WORK/patroni")
 	fi
-	[ "$app" = patroni ] || as=("$here/../../tools/agent/with-agents.sh" "$program" "${as[@]}")
 	initdb=$(compgen -G "/usr/lib/postgresql/*/bin/initdb" | sort -V | tail -n 1)
+fi
+if [ "$app" = patroni-migration ]; then # It starts its own members.
+	"$tools/venv-migration/bin/python" -B "$here/migration_check.py" "$APP_WORK" "$(dirname "$initdb")" "$("$cluster" ports "$APP_WORK/store" 17)" \
+		"$program" "${PEERS_BIN:-$here/../../harness/peers/bin}/3.5" "${as[@]}"
+	exit
+fi
+endpoints=$("$cluster" start "$program" "$APP_WORK/store" $members $port ${options[@]+"${options[@]}"})
+case $app in
+patroni | patroni-through-agent)
+	[ "$app" = patroni ] || as=("$here/../../tools/agent/with-agents.sh" "$program" "${as[@]}")
 	ENDPOINTS=$endpoints "${as[@]}" "$tools/venv/bin/python" "$here/patroni_check.py" "$APP_WORK/patroni" "$(dirname "$initdb")" \
 		"$("$cluster" ports "$APP_WORK/store" 6)" || rc=$?
 	;;

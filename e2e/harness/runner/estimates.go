@@ -11,7 +11,7 @@ import (
 func estimates() map[string]int {
 	seconds := map[string]int{
 		// Preparations.
-		"package": 150, "etcd": 150, "go-programs": 40, "kubernetes-programs": 90, "s3-server": 40, "storage-emulators": 60,
+		"package": 150, "etcd": 150, "etcd-3.5": 90, "go-programs": 40, "kubernetes-programs": 90, "s3-server": 40, "storage-emulators": 60,
 		"images-" + lastRelease: 240, "plugin-" + sixthRelease: 120, "flux": 120,
 		// Java tests and linters.
 		"mvnw-test": 660, "java-simulations": 150, "java-exhaustive": 1000,
@@ -23,7 +23,7 @@ func estimates() map[string]int {
 		"mixed": 210, "diagnosis": 150, "mixed-conversions": 180, "mixed-standbys": 360, "java-examples": 360,
 		"api-of-client": 5, "api-of-libraries": 240,
 		"jetcd": 60, "python": 30, "discovery": 35, "observe": 20, "permissions": 25, "dashboard": 25,
-		"patroni": 70, "coredns": 25, "node": 25, "pod-dns": 70,
+		"patroni": 70, "patroni-migration": 240, "coredns": 25, "node": 25, "pod-dns": 70,
 		"clients-through-agent": 90, "patroni-through-agent": 70, "differential-through-agent": 40, "prometheus-targets": 35,
 		// Reliability.
 		"histories": 270, "histories-mistakes": 270, "histories-snapshots": 150, "planted-bugs": 110, "faults": 70, "hostile": 70,

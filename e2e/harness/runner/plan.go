@@ -188,8 +188,8 @@ func newPlan(s settings) plan {
 				"python3 -B -m unittest discover -s tools/docs -p '*_test.py'",
 				needs: []string{"go-programs", "etcd"}, requires: []requirement{python, ip, curl, program("wget", "wget")}, cores: 0.4, skips: skipsOnThisMachine()},
 		}},
-		{"apps", extended, "Patroni, CoreDNS and the npm client work unmodified; the long version adds the Rust client", onlyLong(s, []step{
-			application("patroni"), application("coredns"), application("node"),
+		{"apps", extended, "Patroni, CoreDNS and the npm client work unmodified, and Patroni survives each migration from etcd 3.5 and back; the long version adds the Rust client", onlyLong(s, []step{
+			application("patroni"), patroniMigration(), application("coredns"), application("node"),
 		}, application("rust"))},
 		{"java-examples", packaging, "the Java library works on Java 17 with gRPC, Spring Cloud, Quarkus and JUnit; the classes of the custom resources keep every field", []step{
 			{name: "java-examples", run: `compatibility/java/run.py --server "$SERVER"`, needs: builtWithGo, requires: []requirement{jdk17, mvn, openssl, python}, cores: 1.5, jvm: quick},
@@ -405,9 +405,9 @@ func migration(s settings) []step {
 		return step{name: name, run: `go run ./compatibility/migration -server "$SERVER" -seed "$SEED" -peers ` + peers, needs: append([]string{etcd}, builtWithGo...),
 			cores: 1, jvm: recorded, retry: timeoutsOfChecks}
 	}
-	// The suite mixed runs all tests of the conversion, with the newest etcd.
+	// The suite mixed runs all tests of the conversion and the rehearsal, with the newest etcd.
 	convert := func(name, peers, etcd string) step {
-		return step{name: name, run: goTest + `./compatibility/mixed -run '^TestConversion(OfARestored|OfAKilled|Applies)' -server "$SERVER" -peers ` + peers,
+		return step{name: name, run: goTest + `./compatibility/mixed -run '^TestConversion(OfARestored|OfAKilled|Applies)|^TestRehearsal' -server "$SERVER" -peers ` + peers,
 			needs: append([]string{etcd}, builtWithGo...), cores: 0.8, jvm: quick}
 	}
 	standby := func(name, peers, etcd string) step {
@@ -450,6 +450,12 @@ func upgrade(release string) step {
 
 func application(name string) step {
 	return step{name: name, run: "compatibility/apps/run.sh " + name + ` "$SERVER"`, needs: builtWithPlane, requires: []requirement{curl, ip, npm, venv}, cores: 0.6, jvm: quick}
+}
+
+func patroniMigration() step {
+	st := application("patroni-migration")
+	st.needs, st.cores = append([]string{"etcd-3.5"}, builtWithGo...), 1.5
+	return st
 }
 
 // withLimits gives each step the time after which it counts as hung. The longest ones need less than half of it on two cores.
