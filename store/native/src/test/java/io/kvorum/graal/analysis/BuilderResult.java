@@ -5,8 +5,11 @@ import java.util.regex.Pattern;
 
 /** The exit status and the output of GraalVM's builder. */
 record BuilderResult(int status, String output) {
-  /** Kvorum has about 140,000. Far fewer mean that the analysis did not get beyond the start. */
+  /** Kvorum has about 200,000. Far fewer mean that the analysis did not get beyond the start. */
   private static final int METHODS_MIN = 100_000;
+
+  /** Each method costs memory in the build, and space in every member and agent. */
+  private static final int METHODS_MAX = 220_000;
 
   /** The builder also prints the count after a failure, so its last line is required too. */
   private static final Pattern FINISHED =
@@ -48,6 +51,11 @@ record BuilderResult(int status, String output) {
       throw new AnalysisException(
           "The analysis reached only %d methods, and Kvorum has more than %d. Check the main class."
               .formatted(methods, METHODS_MIN));
+    }
+    if (methods > METHODS_MAX) {
+      throw new AnalysisException(
+          "The analysis reached %d methods, more than %d. Find the library that has added them, or raise the limit."
+              .formatted(methods, METHODS_MAX));
     }
     return methods;
   }

@@ -12,6 +12,12 @@ class BuilderResultTest {
   private static final String END = "Finished generating 'kvorum-runner' in 3m 2s.\n";
 
   @Test
+  void anExecutableThatHasGrownTooMuchIsRejected() {
+    assertThatThrownBy(new BuilderResult(0, COUNT.replace("141", "225") + END)::requireAccepted)
+        .hasMessageContaining("more than 220000");
+  }
+
+  @Test
   void aSubstitutionThatIsLeftOutFailsTheAnalysis() {
     String output =
         "Warning: the executable will be slower, because MemoryCopies does not fit\n"
