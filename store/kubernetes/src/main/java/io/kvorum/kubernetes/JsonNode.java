@@ -146,7 +146,9 @@ record JsonNode(JsonFactory format, ByteString bytes) implements Node {
         }
         yield elements;
       }
-      case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> in.getNumberValue();
+      case VALUE_NUMBER_INT -> in.getNumberValue();
+      // The text of JSON shows whether it has 1.5 or 1.50.
+      case VALUE_NUMBER_FLOAT -> in instanceof CBORParser ? in.getNumberValue() : in.getText();
       case VALUE_TRUE, VALUE_FALSE -> in.getBooleanValue();
       case VALUE_NULL -> null;
       default -> scalar(in);

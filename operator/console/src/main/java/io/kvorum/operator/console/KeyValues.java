@@ -2,8 +2,7 @@ package io.kvorum.operator.console;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.client.KubernetesFields;
-import io.kvorum.client.KubernetesObject;
-import io.kvorum.client.KubernetesValues;
+import io.kvorum.kubernetes.StoredObject;
 import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import java.util.Base64;
@@ -74,17 +73,18 @@ final class KeyValues {
    * @param reveal whether the caller has asked to see the value even if it is a Secret
    */
   static Responses.Pair pair(KeyValue pair, boolean reveal) {
-    boolean secret = KubernetesValues.isSecret(pair);
+    boolean secret = StoredObject.isSecret(pair);
     boolean shown = reveal || !secret;
+    StoredObject object = StoredObject.of(pair.getValue());
     return new Responses.Pair(
         key(pair, true),
         shown ? bytes(truncate(pair.getValue(), VALUE_BYTES_MAX)) : null,
         pair.getValue().size() > VALUE_BYTES_MAX,
         secret,
-        KubernetesValues.isObject(pair.getValue()),
-        new KubernetesObject(pair.getValue()).isDeleting(),
-        KubernetesValues.describe(pair.getValue()).orElse(null),
-        shown ? KubernetesYaml.of(pair.getValue()).orElse(null) : null);
+        StoredObject.isObject(pair.getValue()),
+        object.isDeleting(),
+        object.describe().orElse(null),
+        shown ? KubernetesYaml.of(object).orElse(null) : null);
   }
 
   /** Returns a put as an entry of a key's history. */
@@ -111,7 +111,7 @@ final class KeyValues {
   }
 
   private static Responses.Change change(String type, Responses.Bytes key, KeyValue pair) {
-    boolean secret = KubernetesValues.isSecret(pair);
+    boolean secret = StoredObject.isSecret(pair);
     return new Responses.Change(
         Long.toString(pair.getModRevision()),
         type,
@@ -120,6 +120,6 @@ final class KeyValues {
         pair.getValue().size() > PREVIEW_BYTES_MAX,
         (long) pair.getValue().size(),
         secret,
-        KubernetesValues.describe(pair.getValue()).orElse(null));
+        StoredObject.of(pair.getValue()).describe().orElse(null));
   }
 }

@@ -3,11 +3,11 @@ package io.kvorum.operator.console;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.EntryLimits;
-import io.kvorum.client.KubernetesValues;
 import io.kvorum.client.PageSize;
 import io.kvorum.client.ServiceEntry;
 import io.kvorum.client.registration.InstancePage;
 import io.kvorum.client.registration.InstanceState;
+import io.kvorum.kubernetes.StoredObject;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import java.util.List;
@@ -86,7 +86,7 @@ final class ServiceReader {
     int slash = path.lastIndexOf('/');
     Optional<KeyValue> pair = state.pair();
     // A Secret's metadata can repeat its data in an annotation.
-    boolean secret = pair.filter(KubernetesValues::isSecret).isPresent();
+    boolean secret = pair.filter(StoredObject::isSecret).isPresent();
     Optional<ServiceEntry> entry = state.entry().filter(valid -> !secret);
     return new Instance(
         KeyValues.bytes(key),

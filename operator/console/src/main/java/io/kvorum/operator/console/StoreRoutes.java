@@ -1,7 +1,7 @@
 package io.kvorum.operator.console;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.client.KubernetesValues;
+import io.kvorum.kubernetes.StoredObject;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import java.net.HttpURLConnection;
@@ -155,7 +155,7 @@ final class StoreRoutes {
   private static ValueDiff diff(StoreSession store, ApiRequest request) {
     KeyValue from = version(store, request, "from");
     KeyValue to = version(store, request, "to");
-    if (!reveals(request) && (KubernetesValues.isSecret(from) || KubernetesValues.isSecret(to))) {
+    if (!reveals(request) && (StoredObject.isSecret(from) || StoredObject.isSecret(to))) {
       throw new ConsoleException(
           HttpURLConnection.HTTP_CONFLICT, "this is a Kubernetes Secret, so its value is hidden");
     }

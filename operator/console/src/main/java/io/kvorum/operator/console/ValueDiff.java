@@ -1,9 +1,9 @@
 package io.kvorum.operator.console;
 
-import com.github.difflib.DiffUtils;
 import com.github.difflib.UnifiedDiffUtils;
-import com.github.difflib.algorithm.myers.MyersDiffWithLinearSpace;
 import com.google.protobuf.ByteString;
+import io.kvorum.kubernetes.LineDiff;
+import io.kvorum.kubernetes.StoredObject;
 import java.net.HttpURLConnection;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -18,9 +18,6 @@ import java.util.Optional;
  * @param lines each begins with {@code @}, {@code +}, {@code -} or a space
  */
 record ValueDiff(boolean equal, List<String> lines) {
-  /** The time of a comparison can grow with the square of this. */
-  private static final int LINES_MAX = 5_000;
-
   private static final int CONTEXT_LINES = 3;
   private static final int FILE_NAME_LINES = 2;
   private static final int HEX_BYTES_PER_LINE = 16;
@@ -30,28 +27,8 @@ record ValueDiff(boolean equal, List<String> lines) {
     List<String> old = lines(before);
     List<String> unified =
         UnifiedDiffUtils.generateUnifiedDiff(
-            "before",
-            "after",
-            old,
-            DiffUtils.diff(old, lines(after), new MyersDiffWithLinearSpace<>()),
-            CONTEXT_LINES);
-    return new ValueDiff(
-        before.equals(after), removedFirst(unified.stream().skip(FILE_NAME_LINES).toList()));
-  }
-
-  /** The algorithm mixes the removed and the added lines of one change in any order. */
-  private static List<String> removedFirst(List<String> lines) {
-    List<String> sorted = new ArrayList<>();
-    List<String> added = new ArrayList<>();
-    for (String line : lines) {
-      if (!line.startsWith("+") && !line.startsWith("-")) {
-        sorted.addAll(added);
-        added.clear();
-      }
-      (line.startsWith("+") ? added : sorted).add(line);
-    }
-    sorted.addAll(added);
-    return List.copyOf(sorted);
+            "before", "after", old, LineDiff.of(old, lines(after)), CONTEXT_LINES);
+    return new ValueDiff(before.equals(after), unified.stream().skip(FILE_NAME_LINES).toList());
   }
 
   private static List<String> lines(ByteString value) {
@@ -59,12 +36,12 @@ record ValueDiff(boolean equal, List<String> lines) {
       throw tooLarge();
     }
     List<String> lines =
-        KubernetesYaml.of(value)
+        KubernetesYaml.of(StoredObject.of(value))
             .map(String::stripTrailing)
             .or(() -> text(value).map(text -> Json.indented(text).orElse(text)))
-            .map(text -> List.of(text.split("\n", -1)))
+            .map(text -> List.of(text.split("\n", LineDiff.LINES_MAX + 1)))
             .orElseGet(() -> hex(value));
-    if (lines.size() > LINES_MAX) {
+    if (lines.size() > LineDiff.LINES_MAX) {
       throw tooLarge();
     }
     return lines;

@@ -2,6 +2,8 @@ package io.kvorum.operator.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.dataformat.cbor.CBORGenerator;
+import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
@@ -10,9 +12,12 @@ import io.kubernetes.client.proto.Runtime.TypeMeta;
 import io.kubernetes.client.proto.Runtime.Unknown;
 import io.kubernetes.client.proto.V1;
 import io.kvorum.client.KubernetesValues;
+import io.kvorum.kubernetes.StoredObject;
 import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class KubernetesValuesTest {
@@ -24,6 +29,52 @@ class KubernetesValuesTest {
                 .setRaw(object.toByteString())
                 .build()
                 .toByteString());
+  }
+
+  private static Optional<String> yaml(ByteString value) {
+    return KubernetesYaml.of(StoredObject.of(value));
+  }
+
+  private static ByteString cbor(String kind, Object data) throws Exception {
+    var mapper = CBORMapper.builder().enable(CBORGenerator.Feature.WRITE_TYPE_HEADER).build();
+    var metadata = Map.of("uid", "u");
+    return ByteString.copyFrom(
+        mapper.writeValueAsBytes(
+            Map.of("apiVersion", "v1", "kind", kind, "metadata", metadata, "data", data)));
+  }
+
+  @Test
+  void anObjectInCborIsDescribedShownComparedAndHiddenLikeAnyOther() throws Exception {
+    Responses.Pair widget = KeyValues.pair(pair("/k/w", cbor("Widget", "old")), false);
+    assertThat(widget.toString()).contains("Widget (v1)", "data: old");
+    assertThat(ValueDiff.of(cbor("Widget", "old"), cbor("Widget", "new")).lines())
+        .containsSequence("-data: old", "+data: new");
+    Responses.Pair secret = KeyValues.pair(pair("/k/s", cbor("Secret", "hunter2")), false);
+    assertThat(secret.value()).isNull();
+    assertThat(secret.yaml()).isNull();
+  }
+
+  @Test
+  void indentationCannotMakeTheYamlOfASmallValueHuge() throws Exception {
+    Object nested = "line\n".repeat(40_000);
+    for (int depth = 0; depth < 900; depth++) {
+      nested = Map.of("a", nested);
+    }
+    assertThat(StoredObject.of(cbor("Widget", nested)).fields()).isPresent();
+    assertThat(yaml(cbor("Widget", nested))).isEmpty();
+  }
+
+  @Test
+  void aValueWithVeryManyFieldsIsDescribedButNotDecoded() {
+    V1.Pod.Builder pod = V1.Pod.newBuilder();
+    V1.Container.Builder container = pod.getSpecBuilder().addContainersBuilder();
+    for (int i = 0; i < 100_000; i++) {
+      container.addEnv(V1.EnvVar.getDefaultInstance());
+    }
+    Responses.Pair shown = KeyValues.pair(pair("app/pod", stored("v1", "Pod", pod.build())), false);
+    assertThat(shown.truncated()).isFalse();
+    assertThat(shown.yaml()).isNull();
+    assertThat(shown.toString()).contains("Pod (v1)");
   }
 
   private static KeyValue pair(String key, ByteString value) {
@@ -51,7 +102,7 @@ class KubernetesValuesTest {
             """,
             V1.Pod.class);
 
-    assertThat(KubernetesYaml.of(stored("v1", "Pod", pod)))
+    assertThat(yaml(stored("v1", "Pod", pod)))
         .contains(
             """
             apiVersion: v1
@@ -81,12 +132,9 @@ class KubernetesValuesTest {
   @Test
   void theSchemaIsFoundByGroupAndVersion() throws Exception {
     V1.Pod empty = TextFormat.parse("spec {}", V1.Pod.class);
-    assertThat(
-            KubernetesYaml.of(stored("rbac.authorization.k8s.io/v1", "Role", empty)).orElseThrow())
+    assertThat(yaml(stored("rbac.authorization.k8s.io/v1", "Role", empty)).orElseThrow())
         .contains("rules:");
-    assertThat(
-            KubernetesYaml.of(stored("autoscaling/v2", "HorizontalPodAutoscaler", empty))
-                .orElseThrow())
+    assertThat(yaml(stored("autoscaling/v2", "HorizontalPodAutoscaler", empty)).orElseThrow())
         .contains("spec:");
   }
 
@@ -101,7 +149,7 @@ class KubernetesValuesTest {
                     .build())
             .build();
 
-    assertThat(KubernetesYaml.of(stored("example.com/v1", "Widget", object)).orElseThrow())
+    assertThat(yaml(stored("example.com/v1", "Widget", object)).orElseThrow())
         .contains("kind: Widget", "  name: a", "field 2:\n  field 10: node-1", "field 9: 7");
   }
 
@@ -113,9 +161,9 @@ class KubernetesValuesTest {
         TextFormat.parse(
             "metadata { creationTimestamp { seconds: 9223372036854775807 } }", V1.Pod.class);
 
-    assertThat(KubernetesYaml.of(whole.substring(0, whole.size() - 2))).isEmpty();
-    assertThat(KubernetesYaml.of(stored("v1", "Pod", endless))).isEmpty();
-    assertThat(KubernetesYaml.of(ByteString.copyFromUtf8("k8s"))).isEmpty();
+    assertThat(yaml(whole.substring(0, whole.size() - 2))).isEmpty();
+    assertThat(yaml(stored("v1", "Pod", endless))).isEmpty();
+    assertThat(yaml(ByteString.copyFromUtf8("k8s"))).isEmpty();
   }
 
   @Test

@@ -133,7 +133,8 @@ class UndoKubernetesTest {
   @Test
   void objectsAreNamedWithoutTheirData() throws Exception {
     putSixObjects();
-    world.put("/k/s", object("Secret", "db\033", field(3, "shop"), field(2, "hunter2")));
+    String data = field(2, field(1, "password") + field(2, "hunter2"));
+    world.put("/k/s", object("Secret", "db\033", field(3, "shop"), data));
     long marked = world.put("/k/n", object("Namespace", "shop", DELETING, ""));
     world.delete("/k/");
     CommandRun preview = world.run("undo /k/ --prefix --rev=" + marked);

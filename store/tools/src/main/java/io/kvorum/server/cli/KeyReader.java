@@ -2,8 +2,8 @@ package io.kvorum.server.cli;
 
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
-import io.kvorum.client.KubernetesValues;
 import io.kvorum.client.PageSize;
+import io.kvorum.kubernetes.StoredObject;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
@@ -58,7 +58,7 @@ public final class KeyReader {
       for (int i = 0;
           i < SAMPLE_KEYS && range.contains(first) && (pair = keys.next()) != null;
           i++) {
-        if (pair.getKey().startsWith(prefix) && KubernetesValues.isObject(pair.getValue())) {
+        if (pair.getKey().startsWith(prefix) && StoredObject.isObject(pair.getValue())) {
           return true;
         }
       }

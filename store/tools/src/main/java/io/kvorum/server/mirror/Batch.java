@@ -1,7 +1,7 @@
 package io.kvorum.server.mirror;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.client.KubernetesValues;
+import io.kvorum.kubernetes.StoredObject;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
@@ -39,7 +39,7 @@ final class Batch {
 
   /** Whether a change of a key can join. */
   boolean takes(KeyValue pair) {
-    boolean object = pair.getVersion() == 0 ? seenObjects && pair.getKey().byteAt(0) == '/' : KubernetesValues.isObject(pair.getValue());
+    boolean object = pair.getVersion() == 0 ? seenObjects && pair.getKey().byteAt(0) == '/' : StoredObject.isObject(pair.getValue());
     return ops.isEmpty() || !object && ops.size() < OPS_MAX && bytes + pair.getSerializedSize() <= BYTES_MAX && !keys.contains(pair.getKey());
   }
 
@@ -66,7 +66,7 @@ final class Batch {
 
   private void add(KeyValue pair, RequestOp op) {
     ops.add(op);
-    seenObjects |= KubernetesValues.isObject(pair.getValue());
+    seenObjects |= StoredObject.isObject(pair.getValue());
     keys.add(pair.getKey());
     bytes += pair.getSerializedSize();
   }

@@ -2,8 +2,8 @@ package io.kvorum.server.undo;
 
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
-import io.kvorum.client.KubernetesObject;
 import io.kvorum.client.PointInTime;
+import io.kvorum.kubernetes.StoredObject;
 import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.server.cli.ClientCommand;
 import io.kvorum.server.cli.CommandContext;
@@ -107,7 +107,7 @@ public final class HistoryCommand extends ClientCommand {
     sinceSecond = millis != 0 && millis <= clock.millis() ? 0 : sinceSecond;
     found = true;
     String time = PointInTime.format(Instant.ofEpochMilli(millis), clock.getZone());
-    var summary = KubernetesObject.summary(event.getKv().getValue());
+    var summary = StoredObject.of(event.getKv().getValue()).summary();
     boolean hidden = event.getType() == Event.EventType.PUT && differences.hides(event.getKv());
     List<String> diff =
         differences.wanted && !event.hasPrevKv() && event.getKv().getVersion() != 1

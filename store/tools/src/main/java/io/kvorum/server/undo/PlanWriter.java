@@ -6,7 +6,7 @@ import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Backoff;
 import io.kvorum.client.Calls;
 import io.kvorum.client.EtcdError;
-import io.kvorum.client.KubernetesValues;
+import io.kvorum.kubernetes.StoredObject;
 import io.kvorum.protocol.etcdserverpb.Compare;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
@@ -61,7 +61,7 @@ final class PlanWriter {
       try (InputStream in = new BufferedInputStream(Files.newInputStream(plan))) {
         for (KeyValue change; (change = KeyValue.parseDelimitedFrom(in)) != null; ) {
           if (deletions == (change.getVersion() == 0)) {
-            int room = KubernetesValues.isObject(change.getValue()) ? 1 : opsMax;
+            int room = StoredObject.isObject(change.getValue()) ? 1 : opsMax;
             if (batch.size() >= room || bytes + change.getSerializedSize() > TXN_BYTES_MAX) {
               write(batch, batches++ % BATCHES_PER_WATCH == 0);
               progress.advance(bytes);

@@ -2,8 +2,8 @@ package io.kvorum.server.undo;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.client.KeyStream;
-import io.kvorum.client.KubernetesObject;
 import io.kvorum.client.KubernetesValues;
+import io.kvorum.kubernetes.StoredObject;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveRequest;
 import io.kvorum.protocol.mvccpb.KeyValue;
@@ -65,14 +65,14 @@ record Planner(
       return 0;
     }
     Action put = now.getVersion() == 0 ? Action.CREATE : Action.CHANGE;
-    var object = KubernetesObject.summary((old.getVersion() == 0 ? now : old).getValue());
+    var object = StoredObject.of((old.getVersion() == 0 ? now : old).getValue()).summary();
     report.key(
         old.getVersion() == 0 ? Action.DELETE : put,
         old.getKey(),
         object,
         report.differences.between(now, old));
     report.hasObjects |= object.isPresent();
-    report.hasDeleting |= new KubernetesObject(old.getValue()).isDeleting();
+    report.hasDeleting |= StoredObject.of(old.getValue()).isDeleting();
     if (object.isPresent() && old.getVersion() == 0) {
       // This tells the writer that the deletion needs its own revision.
       change = change.toBuilder().setValue(KubernetesValues.MAGIC).build();
