@@ -84,7 +84,8 @@ public final class DeletionLog {
           Math.max(leaseMillis, Instant.parse(before.text("spec.renewTime")).toEpochMilli());
     }
     Mark mark =
-        new Mark(before, event.getKv().getModRevision(), Math.max(knownMillis, leaseMillis));
+        new Mark(
+            before, event.getKv().getModRevision(), knownMillis == 0 ? leaseMillis : knownMillis);
     if (TypeRules.of(before).stage() == Stage.REMADE) {
       return;
     } else if (event.getType() == Event.EventType.DELETE) {

@@ -21,6 +21,7 @@ import java.util.function.UnaryOperator;
  * a later run finishes an interrupted one.
  *
  * <ol>
+ *   <li>It deletes the replacements of owners, which would adopt the restored dependents.
  *   <li>It writes each object. One whose owner comes later has no owner references yet, so that it
  *       is not collected. A volume has the policy Retain, so that it is not erased.
  *   <li>It adds the owner references.
@@ -66,6 +67,13 @@ public final class ObjectWriter {
     for (Step step : plan.steps()) {
       if (step.action() == Action.EXISTS && isOfEarlierRun(step)) {
         restored.add(step);
+      }
+    }
+    Set<ByteString> owners = new HashSet<>();
+    plan.writes().forEach(step -> owners.addAll(step.owners()));
+    for (Step step : plan.writes().reversed()) {
+      if (step.action() == Action.REPLACE && owners.contains(step.wanted().key())) {
+        deleteReplacement(step);
       }
     }
     Set<ByteString> coming = new HashSet<>();
@@ -128,13 +136,13 @@ public final class ObjectWriter {
         }
         txn.addCompareBuilder().setKey(key).setResult(Compare.CompareResult.GREATER).setVersion(0);
       }
+      if (step.action() == Action.REPLACE) {
+        deleteReplacement(step);
+      }
       ObjectVersion now = read(it, it.key()).orElse(null);
-      if (now == null) {
-        txn.addSuccessBuilder().getRequestPutBuilder().setKey(it.key()).setValue(value);
-      } else if (now.pair().getCreateRevision() == replaced) {
-        // The garbage collector must see a deletion, or it keeps the replacement's dependents.
-        txn.addSuccessBuilder().getRequestDeleteRangeBuilder().setKey(it.key());
-      } else {
+      if (now != null && now.pair().getCreateRevision() == replaced) {
+        continue;
+      } else if (now != null) {
         // The response to an earlier attempt may have been lost.
         boolean same =
             it.object().isReadable()
@@ -142,11 +150,22 @@ public final class ObjectWriter {
                 : value.equals(now.pair().getValue());
         return same || fail(step, Action.CONFLICT, "");
       }
-      if (commit(txn, it.key(), now == null ? 0 : now.pair().getModRevision()) && now == null) {
+      txn.addSuccessBuilder().getRequestPutBuilder().setKey(it.key()).setValue(value);
+      if (commit(txn, it.key(), 0)) {
         return true;
       }
     }
     throw tooBusy(it);
+  }
+
+  /** The garbage collector must see a deletion, or it keeps the replacement's dependents. */
+  private void deleteReplacement(Step step) throws IOException, InterruptedException {
+    KeyValue replacement = step.live().orElseThrow().pair();
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    var guard = txn.addCompareBuilder().setTarget(Compare.CompareTarget.CREATE);
+    guard.setKey(replacement.getKey()).setCreateRevision(replacement.getCreateRevision());
+    txn.addSuccessBuilder().getRequestDeleteRangeBuilder().setKey(replacement.getKey());
+    store.commit(txn.build());
   }
 
   private static ObjectVersion prepared(ObjectVersion it, boolean hideOwners) {
@@ -192,7 +211,7 @@ public final class ObjectWriter {
   private void verify(Step step) throws IOException, InterruptedException {
     ObjectVersion it = step.wanted();
     ObjectVersion now = read(it, it.key()).orElse(null);
-    if (TypeRules.of(it).routine() && !it.isCustom()) {
+    if (TypeRules.of(it).routine() && (!it.isCustom() || now != null)) {
       return;
     } else if (now == null || now.object().isDeleting()) {
       fail(step, Action.LOST, "it was deleted again");
@@ -222,15 +241,14 @@ public final class ObjectWriter {
             .filter(claim -> claim.uid().equals(it.text("spec.claimRef.uid")))
             .filter(claim -> !claim.isDeleting())
             .isPresent();
-    if (claimed) {
-      // The controller trusts its cache, which may lack the claim, unless the volume is Bound.
-      edit(
-          step,
-          live ->
-              live.text("status.phase").equals("Bound")
-                  ? live.withValue(live.object().withFieldOf(TypeRules.RECLAIM_POLICY, it.object()))
-                  : live);
-    }
+    // The controller trusts its cache, which may lack the claim, unless the volume is Bound.
+    edit(
+        step,
+        live ->
+            (claimed && live.text("status.phase").equals("Bound"))
+                    || live.text("spec.claimRef.uid").isEmpty()
+                ? live.withValue(live.object().withFieldOf(TypeRules.RECLAIM_POLICY, it.object()))
+                : live);
   }
 
   /** Changes the live object, which controllers change too. Returns false if it is gone. */

@@ -130,7 +130,10 @@ public final class UndoPlanner {
       if (it.isStorage() && isSame(it, live)) {
         plan(Action.CANCEL, live);
       } else {
-        add(Action.UNSAFE, it, "it is still being deleted; kubectl describe shows its finalizers");
+        add(
+            Action.UNSAFE,
+            it,
+            "it is still being deleted; set its PVs to Retain, and then let it go");
       }
     } else if (isSame(it, live)) {
       add(Action.EXISTS, it, "");

@@ -9,6 +9,7 @@ import io.kvorum.client.Calls;
 import io.kvorum.client.registration.BlockingCalls;
 import io.kvorum.client.registration.InstanceAdmin;
 import io.kvorum.kubernetes.ObjectWriter;
+import io.kvorum.kubernetes.StoredObject;
 import io.kvorum.kubernetes.UndoPlan;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.kvorum.protocol.etcdserverpb.AlarmRequest;
@@ -116,9 +117,8 @@ final class StoreChanges {
       Thread.currentThread().interrupt();
       throw new ConsoleException(HttpURLConnection.HTTP_UNAVAILABLE, "the console is stopping");
     }
-    ByteString key = key(body);
-    if (findings.stream()
-        .anyMatch(it -> it.action() == UndoPlan.Action.LOST && it.wanted().key().equals(key))) {
+    KeyValue root = new ObjectStore().get(key(body));
+    if (!findings.isEmpty() && root != null && StoredObject.of(root.getValue()).isDeleting()) {
       throw new ConsoleException(
           HttpURLConnection.HTTP_CONFLICT,
           "Kubernetes is deleting it again; stop what deletes it, and repeat this once it is gone");

@@ -311,6 +311,27 @@ class UndoAccidentsTest {
   }
 
   @Test
+  void aReplacedOwnerIsGoneBeforeItCouldAdoptWhatComesBack() throws Exception {
+    put("deployments/shop/web", "", "");
+    put("replicasets/shop/web-1", ownedBy("web"), "");
+    Map<String, String> before = objects();
+    delete("deployments/", "replicasets/");
+    put("deployments/shop/web", ",'UID':'new'", "");
+    put("replicasets/shop/web-1", ",'UID':'new-1'" + ownedBy("new"), "");
+    world.intervene(
+        txn -> {
+          if (txn.getSuccess(0).hasRequestPut()) {
+            assertThat(String.valueOf(value("deployments/shop/web"))).doesNotContain("new");
+          }
+          return world.kv.txn(txn);
+        });
+
+    world.run("undo --kubernetes deploy/shop/web --replace --apply").output();
+
+    assertThat(objects()).isEqualTo(before);
+  }
+
+  @Test
   void aReplacementThatHoldsAVolumeStays() throws Exception {
     statefulSet();
     delete("statefulsets/");

@@ -104,7 +104,8 @@ final class ObjectSource {
     if (incarnations.isEmpty() && live.isPresent() && live.get().object().isDeleting()) {
       throw new IOException(
           "it is still being deleted, and can come back only once it is gone; kubectl describe"
-              + " shows the finalizers that it waits for");
+              + " shows the finalizers that it waits for; set its PVs to Retain before you remove"
+              + " one");
     } else if (incarnations.isEmpty()) {
       throw new TooOldException(
           (live.isPresent() ? wanted.name() + " exists, and " : "")
