@@ -59,6 +59,7 @@ nav:
       - compatibility.md
       - migration.md
       - etcd-runbooks.md
+      - debian.md
       - bitnami.md
       - control-plane.md
   - Back up and recover:

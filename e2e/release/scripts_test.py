@@ -96,7 +96,7 @@ class Scripts(unittest.TestCase):
         for state, enabled, started in (("active", "no", True), ("activating", "no", True), ("inactive", "no", False), ("inactive", "yes", True)):
             log.write_text("")
             for script, action in (("prerm", "upgrade"), ("postinst", "configure")):
-                text = re.sub(r"(?=/(run|var|usr)/)", str(self.folder), (SCRIPTS / "debian" / script).read_text())
+                text = re.sub(r"(?<![\w*])(?=/(run|var|usr|etc|proc|lib)/)", str(self.folder), (SCRIPTS / "debian" / script).read_text())
                 call("sh", "-c", text, script, action, env={"PATH": f"{tools}:/usr/bin:/bin", "STATE": state, "ENABLED": enabled})
             self.assertEqual("start kvorum.service" in log.read_text(), started, (state, enabled))
 

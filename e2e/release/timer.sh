@@ -2,6 +2,7 @@
 # timer.sh PROGRAM   tests the Debian package's backup timer under a real systemd; PROGRAM is bin/kvorum of a distribution
 # systemd runs as PID 1 in namespaces of its own, on an overlay of this machine's root that is discarded afterwards.
 # It needs root, systemd, dpkg and promtool. timer-checks.sh has the checks.
+# timer.sh PROGRAM CHECKS FILES   runs another script of this directory instead, with FILES in /opt/kvorum-test/files
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 
@@ -10,7 +11,8 @@ if [ "$1" = --boot ]; then # in the new namespaces
 	mount -t tmpfs tmpfs "$work"
 	mkdir "$work"/{upper,overlay,root}
 	mount -t overlay overlay -o "lowerdir=/,upperdir=$work/upper,workdir=$work/overlay" "$new"
-	mkdir -p "$new"/opt/kvorum-test/{source,distribution}
+	mkdir -p "$new"/opt/kvorum-test/{source,distribution,files}
+	[ -z "$4" ] || mount --bind -o ro "$4" "$new/opt/kvorum-test/files"
 	mount --bind -o ro "$root" "$new/opt/kvorum-test/source"
 	mount --bind -o ro "$3" "$new/opt/kvorum-test/distribution"
 	mkdir -p "$new/usr/lib/jvm/kvorum-test"
@@ -28,7 +30,7 @@ if [ "$1" = --boot ]; then # in the new namespaces
 	ln -s pts/ptmx "$new/dev/ptmx"
 	ln -s /proc/self/fd "$new/dev/fd"
 	rm -rf "$new"/etc/systemd/system/* "$new"/usr/lib/systemd/system/*.wants "$new"/usr/lib/systemd/system-generators \
-		"$new"/usr/sbin/policy-rc.d "$new"/etc/{fstab,machine-id}
+		"$new"/usr/sbin/policy-rc.d "$new"/etc/{fstab,machine-id} "$new"/var/lib/etcd* "$new"/usr/lib/systemd/system/etcd.service
 	od -An -N16 -tx1 /dev/urandom | tr -d ' ' >"$new/etc/machine-id"
 	printf '[Unit]\nWants=basic.target systemd-journald.service\n' >"$new/etc/systemd/system/test.target"
 	cd "$new"
@@ -45,7 +47,7 @@ cgroup=$(findmnt -n -f -t cgroup2 -o TARGET)$(sed -n 's/^0:://p' /proc/self/cgro
 mkdir "$cgroup"
 (
 	echo "$BASHPID" >"$cgroup/cgroup.procs"
-	exec unshare --pid --mount --net --uts --ipc --cgroup --fork --kill-child "$0" --boot "$work" "$distribution"
+	exec unshare --pid --mount --net --uts --ipc --cgroup --fork --kill-child "$0" --boot "$work" "$distribution" "${3:-}"
 ) </dev/null &
 machine=$!
 stop() {
@@ -65,7 +67,7 @@ for _ in {1..600}; do
 	init=${init%% *}
 	# Before the process is systemd, its root is still that of this machine.
 	if [ -n "$init" ] && [ "$(<"/proc/$init/comm")" = systemd ] && inside systemctl --quiet is-active test.target 2>/dev/null; then
-		inside timeout 900 /opt/kvorum-test/source/e2e/release/timer-checks.sh
+		inside timeout 900 "/opt/kvorum-test/source/e2e/release/${2:-timer-checks.sh}"
 		exit
 	fi
 	sleep 0.1

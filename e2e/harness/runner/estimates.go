@@ -29,7 +29,7 @@ func estimates() map[string]int {
 		"histories": 270, "histories-mistakes": 270, "histories-snapshots": 150, "planted-bugs": 110, "faults": 70, "hostile": 70,
 		"soak": 280, "disasters": 145, "tenants": 500, "space": 510,
 		// Tools, Kubernetes and packaging.
-		"agent": 70, "backups": 360, "object-storage": 120, "backup-timer": 70, "console": 150, "manual": 110, "site": 60,
+		"agent": 70, "backups": 360, "object-storage": 120, "backup-timer": 70, "debian-etcd": 120, "console": 150, "manual": 110, "site": 60,
 		"real-node": 300, "k8s-undo": 330, "flood": 70, "native-analysis": 470, "native-planted": 55, "release": 290, "image-archives": 55, "docker": 580,
 	}
 	for _, release := range releases() {

@@ -156,6 +156,9 @@ func newPlan(s settings) plan {
 				requires: []requirement{curl, python}, cores: 0.8, jvm: recorded},
 			{name: "commands", run: `./with-cluster.sh ENDPOINTS "$SERVER" 1 compatibility/clients/commands.sh`, needs: builtWithEtcd, cores: 1, jvm: recorded},
 		}},
+		{"debian", packaging, "the manual's commands lead from Debian's etcd service to the package and back, under systemd", []step{
+			{name: "debian-etcd", run: `release/debian-etcd.sh "$SERVER" "$PEERS_BIN"`, needs: builtWithEtcd, requires: []requirement{root, systemd}, cores: 1},
+		}},
 		{"docs", tools, "the commands in the manual work", []step{
 			{name: "manual", run: `tools/docs/run.py --bin "${SERVER%/*}" --peers "$PEERS_BIN"`, needs: builtWithEtcd, requires: append([]requirement{ip}, clusterPrograms...), cores: 1},
 		}},

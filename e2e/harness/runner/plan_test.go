@@ -62,11 +62,11 @@ func TestASuiteBringsWhatItNeedsAndNothingElse(t *testing.T) {
 func TestASuiteThatCannotRunIsNamedUnlessItIsExcluded(t *testing.T) {
 	withoutRoot := func(probe string) bool { return probe != root.probe }
 	lacks := selected(t, "--ci", "full").lacks(withoutRoot)
-	if len(lacks) != 1 || !strings.HasSuffix(lacks[0].String(), "--skip docker,histories,k8s,k8s-undo,planted,pod-dns,scenarios-1,scenarios-2,scenarios-3,scenarios-4,scenarios-5,scenarios-6,space,startup,timer") {
+	if len(lacks) != 1 || !strings.HasSuffix(lacks[0].String(), "--skip debian,docker,histories,k8s,k8s-undo,planted,pod-dns,scenarios-1,scenarios-2,scenarios-3,scenarios-4,scenarios-5,scenarios-6,space,startup,timer") {
 		t.Fatalf("without root the run lacks %s", lacks)
 	}
-	chosen := selected(t, "--ci", "full", "--skip", "docker,histories,k8s", "--skip=space,startup,timer")
-	if lacks := chosen.lacks(withoutRoot); lacks != nil || len(chosen.excluded) != 15 {
+	chosen := selected(t, "--ci", "full", "--skip", "debian,docker,histories,k8s", "--skip=space,startup,timer")
+	if lacks := chosen.lacks(withoutRoot); lacks != nil || len(chosen.excluded) != 16 {
 		t.Errorf("with %s excluded the run lacks %s", chosen.excluded, lacks)
 	}
 }

@@ -1,5 +1,6 @@
 package io.kvorum.server.runtime;
 
+import io.kvorum.client.ShellWords;
 import io.kvorum.files.WriteGuard;
 import io.kvorum.mvcc.segment.NewerFormatException;
 import io.kvorum.raft.LogView;
@@ -149,7 +150,8 @@ public final class Server implements AutoCloseable {
     } catch (LogView.DamagedException lost) {
       throw WalDamage.lostEntry(lost);
     } catch (AccessDeniedException denied) {
-      throw new StartException("data directory refused", "cannot access data directory: " + denied.getMessage() + ": permission denied");
+      throw new StartException("data directory refused", "cannot access data directory: " + denied.getMessage() + ": permission denied. If a start as another user, such as root, has"
+          + " left files there, give the data directory and any --wal-dir back to this user: chown -R " + System.getProperty("user.name") + " " + ShellWords.quote(current.get().dataDir().toAbsolutePath()));
     } finally {
       if (server == null && firstStart != null) {
         firstStart.undo();

@@ -1,5 +1,7 @@
 package io.kvorum.server.migrate;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.kvorum.bbolt.BoltReader;
 import io.kvorum.bbolt.PlaceholderFile;
 import io.kvorum.files.CheckedFiles;
@@ -7,7 +9,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /** Tells a database of etcd that holds data from an empty one, and from a placeholder. */
 public final class EtcdDatabase {
@@ -35,6 +39,32 @@ public final class EtcdDatabase {
     return CheckedFiles.isRegularFile(file)
         && Files.size(file) == placeholder.length
         && Arrays.equals(Files.readAllBytes(file), placeholder);
+  }
+
+  /**
+   * Whether a database is that of the member with one of these peer URLs. Only the WAL names its
+   * member, so any listed member counts if the WAL is elsewhere. An unreadable file is nobody's.
+   */
+  public static boolean belongsTo(Path database, List<String> urls) {
+    Map<String, String> members = new HashMap<>();
+    try (SnapshotFile file = SnapshotFile.open(database);
+        var wal = EtcdWalDirectory.open(database.getParent().resolveSibling("wal"), false)) {
+      BoltReader.open(file)
+          .forEach(
+              EtcdBuckets.MEMBERS,
+              (id, json) -> members.put(new String(id, UTF_8), UTF_8.decode(json).toString()));
+      if (!wal.files().isEmpty()) {
+        members.keySet().retainAll(List.of(Long.toHexString(wal.files().getLast().memberId())));
+      }
+    } catch (IOException unreadable) {
+      return false;
+    }
+    String known = byAddress(members.values().toString());
+    return urls.stream().anyMatch(url -> known.contains('"' + byAddress(url) + '"'));
+  }
+
+  private static String byAddress(String urls) {
+    return urls.replace("//localhost:", "//127.0.0.1:");
   }
 
   /** A file that cannot be read counts as data. */

@@ -97,6 +97,14 @@ final class EtcdWalFile {
     return newest.checksum();
   }
 
+  /** Reads only the metadata, which follows the checksum at the beginning of each file. */
+  long memberId() throws IOException {
+    Frame metadata =
+        frameAt(frameAt(0).map(Frame::end).orElse(0L))
+            .orElseThrow(() -> damaged(0, "the file does not name its member"));
+    return ProtoFields.parse(metadata.data()).number(1);
+  }
+
   /** Returns the record at an offset, or nothing if there is no well-formed one. */
   Optional<Frame> frameAt(long offset) throws IOException {
     if (offset + FRAME_BYTES > size) {

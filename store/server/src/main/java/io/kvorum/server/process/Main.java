@@ -99,10 +99,14 @@ public final class Main {
       case Parsed.Serve serve -> {
         install(serve.config().log());
         serve.notices().forEach(Main::log);
-        Optional<String> refusal = new ImageDataGuard(Path.of("/"), System.getenv()).refusal(serve.config().name(), serve.config().dataDir(), !arguments.equals(given));
+        Optional<String> refusal = new ImageDataGuard(Path.of("/"), System.getenv()).refusal(serve.config().name(), serve.config().dataDir(), !arguments.equals(given))
+            .or(() -> EmptyStartGuard.refusal(serve.config(), System.getenv()));
         if (refusal.isPresent()) {
           LOG.fatal(StartException.REFUSED, "error", refusal.get(), DataState.FIELD, DataState.REFUSED.value());
           System.exit(1);
+        }
+        if (name.equals("etcd")) {
+          ProcessName.becomeEtcd();
         }
         SmallContainer.limitAllocators(ProcessLimits.ofProcess());
         FastSignatures.install();
