@@ -1,6 +1,7 @@
 package io.kvorum.server.runtime;
 
 import io.kvorum.raft.EntryId;
+import io.kvorum.raft.HardState;
 import io.kvorum.raft.LogView;
 import io.kvorum.raft.SnapshotMeta;
 import io.kvorum.raft.log.LogCorruptException;
@@ -152,6 +153,9 @@ final class ForcedCluster {
       opened.repairs().repaired(RepairLog.Part.WAL, "the WAL with a loss", loss, 0);
     }
     log.acceptLostEntries();
+    // The lost members may have shown clients a later term, but none that is ahead of the clock.
+    log.append(new HardState(Math.max(log.hardState().term() + 1, System.currentTimeMillis()), 0, log.hardState().commit()), List.of());
+    log.sync();
     if (losesWrites) {
       log.replace(index, term);
     } else {

@@ -48,7 +48,8 @@ record RaftOpener(
             defaults.maxInflightBytes(),
             defaults.maxInflightMessages(),
             defaults.maxUncommittedBytes(),
-            batchBytes);
+            batchBytes,
+            termMin());
     DriverOptions driver = DriverOptions.of(limits.heartbeatMillis(), limits.electionMillis());
     if (config.cluster().electionTickAdvance()) {
       driver = driver.withInitialTicks(electionTicks - 1);
@@ -68,6 +69,18 @@ record RaftOpener(
             space.room);
     lostData.excludeIfDiverged(node);
     return node;
+  }
+
+  /**
+   * A restored or imported cluster, or a standby, may have the id of the cluster that it replaces.
+   * Clients such as Patroni ignore a lower term under that id. The data cannot tell how far the old
+   * term rose after it was saved, but no term is ahead of the clock.
+   */
+  private long termMin() {
+    long began = genesis.initialState();
+    boolean restored = began != Genesis.UNKNOWN_STATE && began != Genesis.EMPTY_STATE;
+    boolean hasOldData = restored || config.standby().hasSource();
+    return hasOldData && opened.log().hardState().term() <= 1 ? System.currentTimeMillis() : 0;
   }
 
   /**

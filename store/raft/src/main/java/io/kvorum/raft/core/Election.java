@@ -140,7 +140,7 @@ final class Election {
   }
 
   void campaign(boolean transfer) {
-    parts.roles.becomeCandidate(parts.id);
+    parts.roles.becomeCandidate(parts.id, parts.config.termMin());
     votes.clear();
     votes.put(parts.id, ownVote());
     if (count().of(votes) == Outcome.WON) {

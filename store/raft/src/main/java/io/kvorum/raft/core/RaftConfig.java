@@ -9,6 +9,7 @@ package io.kvorum.raft.core;
  * @param maxInflightMessages messages on the way to one follower in the replicate state
  * @param maxUncommittedBytes bytes that a leader takes in before they commit; more is refused
  * @param maxCommittedBytes bytes of committed entries in one Ready
+ * @param termMin lowest term in which this member campaigns; Raft only needs terms to rise
  */
 public record RaftConfig(
     long id,
@@ -18,8 +19,9 @@ public record RaftConfig(
     long maxInflightBytes,
     int maxInflightMessages,
     long maxUncommittedBytes,
-    long maxCommittedBytes) {
+    long maxCommittedBytes,
+    long termMin) {
   public static RaftConfig defaults(long id) {
-    return new RaftConfig(id, 10, 1, 1 << 20, 16 << 20, 512, 256 << 20, 16 << 20);
+    return new RaftConfig(id, 10, 1, 1 << 20, 16 << 20, 512, 256 << 20, 16 << 20, 0);
   }
 }

@@ -10,7 +10,7 @@ import java.util.function.IntUnaryOperator;
  * <pre>
  *   any            -> FOLLOWER       a higher term, a leader of this term, a lost election or quorum
  *   FOLLOWER       -> PRE_CANDIDATE  no leader for an election timeout, or its connection closed; term and vote stay
- *   PRE_CANDIDATE  -> CANDIDATE      a majority would vote; term + 1, vote for itself
+ *   PRE_CANDIDATE  -> CANDIDATE      a majority would vote; a later term, vote for itself
  *   FOLLOWER       -> CANDIDATE      TIMEOUT_NOW: the leader asked for it
  *   CANDIDATE      -> PRE_CANDIDATE  no majority within an election timeout
  *   any other      -> LEADER         a majority voted for it in this term, even after its timeout
@@ -106,9 +106,9 @@ final class Roles {
     enter(Role.PRE_CANDIDATE, 0);
   }
 
-  void becomeCandidate(long self) {
+  void becomeCandidate(long self, long termMin) {
     require(role != Role.LEADER);
-    beginTerm(term + 1, self);
+    beginTerm(Math.max(term + 1, termMin), self);
     enter(Role.CANDIDATE, 0);
   }
 

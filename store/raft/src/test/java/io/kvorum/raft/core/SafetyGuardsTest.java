@@ -31,7 +31,7 @@ class SafetyGuardsTest {
   private final List<Message> sent = new ArrayList<>();
   private final TestMember member =
       new TestMember(
-          new RaftConfig(SELF, ELECTION_TICKS, 1, 200, 1 << 20, 16, 400, 1 << 20),
+          new RaftConfig(SELF, ELECTION_TICKS, 1, 200, 1 << 20, 16, 400, 1 << 20, 0),
           MEMBERS,
           _ -> 0,
           Rules.RAFT,

@@ -80,7 +80,7 @@ final class ScriptCluster {
   }
 
   void add(long id, Membership membership, int maxInflightMessages, int maxMessageBytes) {
-    RaftConfig config = new RaftConfig(id, 10, 1, maxMessageBytes, 1 << 20, maxInflightMessages, 400, 1 << 20);
+    RaftConfig config = new RaftConfig(id, 10, 1, maxMessageBytes, 1 << 20, maxInflightMessages, 400, 1 << 20, 0);
     nodes.put(id, new Node(config, membership));
   }
 

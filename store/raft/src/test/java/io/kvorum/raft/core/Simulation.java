@@ -240,7 +240,7 @@ final class Simulation {
 
   private SimMember create(long id) {
     int window = 1 + random.nextInt(8);
-    RaftConfig config = new RaftConfig(id, 10, 1, sizes.maxMessageBytes(), 2_000, window, 4_000, 1_000);
+    RaftConfig config = new RaftConfig(id, 10, 1, sizes.maxMessageBytes(), 2_000, window, 4_000, 1_000, 0);
     SimMember member;
     if (storage == Storage.MEMORY) {
       member = new SimMember(config, initial, random::nextInt, rules, this::send, checker);

@@ -136,7 +136,7 @@ class SlowElectionTest {
             Rules.RAFT,
             () -> {});
     for (int i = 0; i < 6; i++) {
-      roles.becomeCandidate(1);
+      roles.becomeCandidate(1, 0);
     }
     roles.becomeFollower(roles.term(), 2);
     assertThat(ranges).containsExactly(10, 10, 10, 20, 40, 80, 80, 10);

@@ -87,7 +87,8 @@ final class SlowSimulation {
     }
     var membership = new Membership(voters, new TreeSet<>());
     for (long id : voters) {
-      var config = new RaftConfig(id, 10, 1, ENTRY_BYTES, 16 * ENTRY_BYTES, 512, 1 << 20, 1 << 20);
+      var config =
+          new RaftConfig(id, 10, 1, ENTRY_BYTES, 16 * ENTRY_BYTES, 512, 1 << 20, 1 << 20, 0);
       var member = new SimMember(config, membership, random::nextInt, rules, this::send, checker);
       var disk = new Disk();
       disk.syncMillis =

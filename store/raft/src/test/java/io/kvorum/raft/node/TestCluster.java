@@ -90,7 +90,7 @@ final class TestCluster implements AutoCloseable {
                 return WALL_MILLIS + id;
               }
             };
-        RaftConfig config = new RaftConfig(id, ELECTION_TICKS, 1, 1 << 20, 16 << 20, 512, 256 << 20, 16 << 20);
+        RaftConfig config = new RaftConfig(id, ELECTION_TICKS, 1, 1 << 20, 16 << 20, 512, 256 << 20, 16 << 20, 0);
         node = RaftDriver.open(config, driverOptions, log, store.durable.meta(), machine, messages -> carry(this, messages), network, time, jitter::nextInt, failPoint);
         node.start();
       } catch (IOException e) {
