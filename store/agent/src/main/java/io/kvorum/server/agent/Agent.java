@@ -153,7 +153,7 @@ final class Agent implements AutoCloseable {
     budgeted = ClientInterceptors.intercept(upstream.channel(), new UpstreamBudget(settings.upstream().answerBytesMax() / 2));
     shown = new Seen(upstream.history()::changed);
     upstream.history().onChange(shown::reset);
-    mirroring = mirror == null ? null : Mirroring.start(mirror, files.orElseThrow(), budgeted, upstream.history(), duties, random);
+    mirroring = mirror == null ? null : Mirroring.start(mirror, files.orElseThrow(), budgeted, upstream, duties, random);
     UidCheck check = local.allowedUids() == null ? null : new UidCheck(local.allowedUids(), new PeerUids(PROC_NET), checks);
     LocalAccess access = new LocalAccess(tokens);
     MemoryShares shares = MemoryShares.ofProcess();

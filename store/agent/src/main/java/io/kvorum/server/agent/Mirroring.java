@@ -1,10 +1,10 @@
 package io.kvorum.server.agent;
 
 import io.grpc.Channel;
-import io.kvorum.client.HistoryTracker;
 import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.StoreClosedException;
 import io.kvorum.server.agent.copy.LocalCopy;
+import io.kvorum.server.agent.upstream.Upstream;
 import io.kvorum.server.duty.Duties;
 import java.io.IOException;
 import java.util.random.RandomGenerator;
@@ -24,9 +24,9 @@ final class Mirroring implements AutoCloseable {
    *
    * @throws IOException when the directory cannot be used
    */
-  static Mirroring start(MirrorSettings settings, AgentFiles files, Channel upstream, HistoryTracker history, Duties duties, RandomGenerator random) throws IOException {
+  static Mirroring start(MirrorSettings settings, AgentFiles files, Channel budgeted, Upstream upstream, Duties duties, RandomGenerator random) throws IOException {
     LocalCopy.Settings copied = new LocalCopy.Settings(files::prepare, settings.prefixes(), settings.maxBytes(), settings.historyRevisions());
-    LocalCopy copy = new LocalCopy(copied, files.savedCopy(), upstream, history, duties, random);
+    LocalCopy copy = new LocalCopy(copied, files.savedCopy(), budgeted, upstream.history(), upstream::withHighestTerm, duties, random);
     copy.start();
     return new Mirroring(settings, copy);
   }

@@ -34,6 +34,6 @@ final class StreamedRange extends ForwardedCall {
 
   @Override
   void note(byte[] response) {
-    shown.revision(Seen.revisionOfPiece(response));
+    shown.revision(Seen.revisionOf(response));
   }
 }

@@ -12,9 +12,13 @@ import io.kvorum.protocol.etcdserverpb.AuthGrpc;
 import io.kvorum.protocol.etcdserverpb.AuthUserDeleteRequest;
 import io.kvorum.protocol.etcdserverpb.CompactionRequest;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
+import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
+import io.kvorum.protocol.etcdserverpb.MoveLeaderRequest;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
+import io.kvorum.protocol.etcdserverpb.StatusRequest;
+import io.kvorum.protocol.etcdserverpb.StatusResponse;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.server.base.Await;
 import io.kvorum.server.base.Pages;
@@ -106,6 +110,27 @@ class AgentCopyTest {
     assertThat(AgentTest.kv(agent.channel).range(local(prefix("a/")).toBuilder().setRevision(last - 2).build()).getCount()).as("older than the copy").isEqualTo(49);
     assertThatThrownBy(() -> AgentTest.kv(agent.channel).range(local(prefix("a/")).toBuilder().setRevision(last + 1_000).build()))
         .hasMessage("OUT_OF_RANGE: etcdserver: mvcc: required revision is a future revision");
+  }
+
+  @Test
+  void the_copy_never_reports_a_lower_term_than_the_cluster_has_shown() throws Exception {
+    List<LoneMember> members = LoneMember.pair(temp);
+    try (LoneMember first = members.get(0);
+        LoneMember second = members.get(1);
+        TestAgent agent = new TestAgent("--endpoints=" + first.url, "--mirror=a/")) {
+      awaitState(agent, "live");
+      for (int election = 0; election < 3; election++) {
+        StatusResponse status = MaintenanceGrpc.newBlockingStub(first.channel).status(StatusRequest.getDefaultInstance());
+        boolean firstLeads = status.getLeader() == status.getHeader().getMemberId();
+        long follower = AgentTest.kv((firstLeads ? second : first).channel).range(prefix("c/")).getHeader().getMemberId();
+        MaintenanceGrpc.newBlockingStub((firstLeads ? first : second).channel).moveLeader(MoveLeaderRequest.newBuilder().setTargetID(follower).build());
+
+        long term = AgentTest.kv(agent.channel).range(prefix("c/")).getHeader().getRaftTerm();
+
+        assertThat(term).isGreaterThan(status.getRaftTerm());
+        assertThat(AgentTest.kv(agent.channel).range(local(prefix("a/"))).getHeader().getRaftTerm()).isEqualTo(term);
+      }
+    }
   }
 
   @Test

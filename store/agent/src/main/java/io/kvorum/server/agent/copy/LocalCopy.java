@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
@@ -55,6 +56,7 @@ public final class LocalCopy implements MetricSource, AutoCloseable {
   /** Changes of history whose old content is not dropped yet. */
   private final AtomicInteger outdated = new AtomicInteger();
   private final HistoryTracker history;
+  private final UnaryOperator<ResponseHeader> highestTerm;
   private volatile Runnable forgotten = () -> {};
   private volatile State state = new State.Loading();
   private volatile RoutedWatchService watches;
@@ -131,9 +133,11 @@ public final class LocalCopy implements MetricSource, AutoCloseable {
    * @param saved keeps the pairs for a restart during an outage; the copy closes it
    * @param upstream calls on it carry the agent's credentials and go to a member that works
    * @param history tracks the upstream channel
+   * @param highestTerm raises a header's term to the highest that the agent has seen, because the copy's watch hears of an election late
    * @param random spreads attempts
    */
-  public LocalCopy(Settings settings, Optional<SavedState> saved, Channel upstream, HistoryTracker history, Duties duties, RandomGenerator random) {
+  public LocalCopy(Settings settings, Optional<SavedState> saved, Channel upstream, HistoryTracker history, UnaryOperator<ResponseHeader> highestTerm, Duties duties, RandomGenerator random) {
+    this.highestTerm = highestTerm;
     this.history = history;
     this.saved = saved;
     this.settings = settings;
@@ -216,7 +220,7 @@ public final class LocalCopy implements MetricSource, AutoCloseable {
 
   /** A header of the cluster's, with the member and the term last heard of. */
   public ResponseHeader header(long revision) {
-    return counters.heard.toBuilder().setRevision(revision).build();
+    return highestTerm.apply(counters.heard.toBuilder().setRevision(revision).build());
   }
 
   /**

@@ -9,15 +9,18 @@ import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.v1.BackupGrpc;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 
-/** The highest revision in the headers of some answers. Any thread. */
+/** The highest revision and term in the headers of some answers. Any thread. */
 public final class Seen {
   /** In every answer of etcd's services. */
   private static final int HEADER_FIELD = 1;
 
   private static final int HEADER_TAG = (HEADER_FIELD << 3) + WireFormat.WIRETYPE_LENGTH_DELIMITED;
+  private static final int HEADER_BYTES_MAX = 256;
 
   private final AtomicLong highest = new AtomicLong();
+  private final AtomicReference<ResponseHeader> latest = new AtomicReference<>(ResponseHeader.getDefaultInstance());
 
   private final Runnable wentBack;
 
@@ -30,9 +33,10 @@ public final class Seen {
     this.wentBack = wentBack;
   }
 
-  /** Forgets the revision, because the cluster has another history. */
+  /** Forgets both, because the cluster has another history. */
   public void reset() {
     highest.set(0);
+    latest.set(ResponseHeader.getDefaultInstance());
   }
 
   /**
@@ -69,11 +73,11 @@ public final class Seen {
    */
   public void answer(Object answer) {
     switch (answer) {
-      case byte[] encoded -> revision(revisionOf(encoded));
+      case byte[] encoded -> header(headerOf(encoded));
       case Message message -> {
         FieldDescriptor header = message.getDescriptorForType().findFieldByNumber(HEADER_FIELD);
         if (header != null && header.getJavaType() == FieldDescriptor.JavaType.MESSAGE && message.getField(header) instanceof ResponseHeader found) {
-          revision(found.getRevision());
+          header(found);
         }
       }
       default -> {
@@ -82,34 +86,43 @@ public final class Seen {
     }
   }
 
-  /** The revision in the header of an encoded answer; 0 without one. Headers come first: nothing behind is read. */
+  private void header(ResponseHeader header) {
+    revision(header.getRevision());
+    if (header.getClusterId() != 0 && isNews(header, latest.get())) {
+      latest.updateAndGet(known -> isNews(header, known) ? header : known);
+    }
+  }
+
+  private static boolean isNews(ResponseHeader header, ResponseHeader known) {
+    return header.getClusterId() != known.getClusterId() || header.getRaftTerm() > known.getRaftTerm();
+  }
+
+  /** Returns the header with the highest term that its cluster has shown. */
+  public ResponseHeader withHighestTerm(ResponseHeader header) {
+    ResponseHeader known = latest.get();
+    return isNews(header, known) ? header : header.toBuilder().setRaftTerm(known.getRaftTerm()).build();
+  }
+
+  /** The revision in the header of an encoded answer; 0 without one. */
   public static long revisionOf(byte[] encoded) {
-    return revisionOf(encoded, 1);
+    return headerOf(encoded).getRevision();
   }
 
-  /** The same of a piece of a streamed range, which has its answer, header and all, in its first field. */
-  public static long revisionOfPiece(byte[] encoded) {
-    return revisionOf(encoded, 2);
-  }
-
-  private static long revisionOf(byte[] encoded, int depth) {
+  /** Headers come first: nothing behind is read. A piece of a streamed range has its answer, header and all, in its first field. */
+  private static ResponseHeader headerOf(byte[] encoded) {
     try {
       CodedInputStream in = CodedInputStream.newInstance(encoded);
-      for (int level = 0; level < depth; level++) {
-        if (in.readTag() != HEADER_TAG) {
-          return 0;
-        }
-        in.pushLimit(in.readRawVarint32());
+      int start = 0;
+      int length = 0;
+      for (int depth = 0; depth < 2 && in.readTag() == HEADER_TAG; depth++) {
+        length = in.readRawVarint32();
+        start = in.getTotalBytesRead();
+        in.pushLimit(length);
       }
-      for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-        if (tag == ResponseHeader.REVISION_FIELD_NUMBER << 3) {
-          return in.readInt64();
-        }
-        in.skipField(tag);
-      }
-      return 0;
+      // A piece without a header has pairs there, which are not worth parsing.
+      return length > HEADER_BYTES_MAX ? ResponseHeader.getDefaultInstance() : ResponseHeader.parser().parseFrom(encoded, start, length);
     } catch (IOException noHeader) {
-      return 0;
+      return ResponseHeader.getDefaultInstance();
     }
   }
 }

@@ -12,6 +12,7 @@ import io.kvorum.client.Address;
 import io.kvorum.client.Credentials;
 import io.kvorum.client.HistoryTracker;
 import io.kvorum.client.Login;
+import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.server.duty.Duties;
 import io.kvorum.server.front.EventLoops;
 import io.kvorum.server.logging.Log;
@@ -116,6 +117,11 @@ public final class Upstream implements AutoCloseable, MetricSource {
   /** The highest revision that came from the cluster in the header of any answer, 0 before the first. */
   public long seen() {
     return seen.get();
+  }
+
+  /** Returns the header with the highest term that any response of its cluster has had. */
+  public ResponseHeader withHighestTerm(ResponseHeader header) {
+    return seen.withHighestTerm(header);
   }
 
   /** Whether the cluster has ever accepted the agent's password. */

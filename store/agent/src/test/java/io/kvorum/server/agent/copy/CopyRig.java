@@ -60,7 +60,7 @@ public final class CopyRig implements AutoCloseable {
   public CopyRig(Channel cluster, LocalCopy.Settings settings) throws Exception {
     upstream.to = cluster;
     HistoryTracker history = new HistoryTracker();
-    copy = new LocalCopy(settings, Optional.empty(), history.track(upstream), history, new Duties(DutyClock.SYSTEM, timer), new Random(1));
+    copy = new LocalCopy(settings, Optional.empty(), history.track(upstream), history, header -> header, new Duties(DutyClock.SYSTEM, timer), new Random(1));
     String name = InProcessServerBuilder.generateName();
     server = InProcessServerBuilder.forName(name).directExecutor().addService(copy.watches(shown::get, revision -> shown.accumulateAndGet(revision, Math::max))).build().start();
     local = InProcessChannelBuilder.forName(name).build();
