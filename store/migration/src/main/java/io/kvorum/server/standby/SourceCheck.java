@@ -1,6 +1,7 @@
 package io.kvorum.server.standby;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.client.HistoryId;
 import io.kvorum.protocol.authpb.Permission;
 import io.kvorum.protocol.authpb.Role;
 import io.kvorum.protocol.authpb.User;
@@ -8,6 +9,7 @@ import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.internal.SourceIdentity;
 import io.kvorum.protocol.internal.StoredAuth;
 import io.kvorum.protocol.internal.StoredStandby;
+import java.io.IOException;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -29,19 +31,24 @@ record SourceCheck(
   static final String OLDER_USERS =
       "the source lacks changes of users or roles that this cluster has";
 
-  static SourceCheck of(LocalCluster local, RemoteCluster source) {
+  static SourceCheck of(LocalCluster local, RemoteCluster source) throws IOException {
     long revision = local.revision();
     ResponseHeader header = source.header();
+    String history = source.historyId();
+    // Clusters with the same flags have the same id, but each has its own history id.
+    if (header.getClusterId() == local.clusterId()
+        && !history.isEmpty()
+        && history.equals(HistoryId.format(local.members().history().id()))) {
+      throw new IOException(
+          "--standby-of leads to this cluster itself; set it to the endpoints of the source");
+    }
     local.lag().sourceReported(header.getRevision());
     return new SourceCheck(
         local,
         source,
         revision,
         header,
-        SourceIdentity.newBuilder()
-            .setHistory(source.historyId())
-            .setTerm(header.getRaftTerm())
-            .build());
+        SourceIdentity.newBuilder().setHistory(history).setTerm(header.getRaftTerm()).build());
   }
 
   /**

@@ -2,6 +2,7 @@ package io.kvorum.server.mirror;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.protocol.etcdserverpb.Compare;
+import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
@@ -21,6 +22,7 @@ final class Destination {
   private final ByteString positionKey;
   private Position position;
   private long positionRevision;
+  private long clusterId;
 
   Destination(Remote remote, ByteString positionKey) {
     this.remote = remote;
@@ -36,9 +38,23 @@ final class Destination {
     return position;
   }
 
+  /** The destination's revision at which the position was last written. */
+  long positionRevision() {
+    return positionRevision;
+  }
+
+  long clusterId() {
+    return clusterId;
+  }
+
+  void deletePosition() throws IOException, InterruptedException {
+    remote.kv(kv -> kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(positionKey).build()));
+  }
+
   /** Reads the position that an earlier mirror left. */
   void load() throws IOException, InterruptedException {
     RangeResponse found = remote.kv(kv -> kv.range(RangeRequest.newBuilder().setKey(positionKey).build()));
+    clusterId = found.getHeader().getClusterId();
     if (found.getKvsCount() > 0) {
       position = Position.decode(found.getKvs(0).getValue());
       positionRevision = found.getKvs(0).getModRevision();

@@ -7,6 +7,9 @@ import io.kvorum.client.Calls;
 import io.kvorum.client.TransportErrors;
 import io.kvorum.protocol.etcdserverpb.CompactionRequest;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
+import io.kvorum.protocol.etcdserverpb.LeaseGrantRequest;
+import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
+import io.kvorum.protocol.etcdserverpb.LeaseRevokeRequest;
 import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.protocol.v1.StandbyStatus;
 import io.kvorum.server.standby.DivergedException;
@@ -83,6 +86,7 @@ final class ExactMirror {
           firstCall("source", source, RemoteCluster::standbyStatus);
           firstCall("destination", destination, RemoteCluster::header);
           awaitPromotion(source);
+          requireTwoClusters(source, destination);
           renewer.start();
           return follow(source, destination, new ExactLeases(source, destination, renewer));
         } catch (StatusRuntimeException failed) {
@@ -129,6 +133,22 @@ final class ExactMirror {
         worked();
         Thread.sleep(PROMOTION_POLL_TIME);
       }
+    }
+  }
+
+  /** Ids may be equal, and a key would make a revision. A lease without keys makes none. */
+  private static void requireTwoClusters(RemoteCluster source, RemoteCluster destination)
+      throws IOException {
+    long probe = new Random().nextLong(1, Long.MAX_VALUE);
+    destination.call(
+        LeaseGrpc.getLeaseGrantMethod(),
+        LeaseGrantRequest.newBuilder().setID(probe).setTTL(GIVE_UP_TIME.toSeconds()).build());
+    boolean same = !source.grantedTtls(List.of(probe)).isEmpty();
+    destination.call(
+        LeaseGrpc.getLeaseRevokeMethod(), LeaseRevokeRequest.newBuilder().setID(probe).build());
+    if (same) {
+      throw new IOException(
+          "the mirror would feed its own source: --source and --destination lead to one cluster");
     }
   }
 

@@ -33,6 +33,7 @@ import java.util.function.LongSupplier;
  * <ol>
  *   <li>With a position in the destination it goes on from there. Without one it copies everything as of one revision into an empty range, or begins behind a given revision, for a
  *       destination that was made from a snapshot.
+ *   <li>Before any change it writes its position, and looks for that in the source: cluster ids cannot tell whether its writes would come back, because they may be equal after an import.
  *   <li>Then it watches. The changes of one revision become visible together, unless they are more than a transaction holds.
  *   <li>What it would have to leave out ends it with a {@link GapException}: revisions that were compacted before they were seen, a lease that expired in the destination alone,
  *       another writer of the position, a source with another history or whose revisions went back.
@@ -62,6 +63,12 @@ final class Mirror {
   private long noted;
   private long told;
   private long changes;
+
+  /** Whether this run has created the position. */
+  private boolean began;
+
+  /** The source's revision at which it would have the position if it were a copy of the destination. */
+  private long loopCheckAt = Long.MAX_VALUE;
 
   /**
    * @param untilCaughtUp end once the destination has all that the source had when this began
@@ -94,12 +101,15 @@ final class Mirror {
     position = destination.position();
     if (position == null) {
       position = begin(from, look);
+      commit(position);
+      began = true;
     } else if (!position.mayCover(span)) {
       throw new GapException("the position in the destination belongs to another --prefix, so existing keys would be left out; "
           + "give each prefix its own --position-key, or start again with an empty destination");
     } else {
       check(position, look.getHeader().getClusterId());
     }
+    checkNoLoop();
     reached = position.revision();
     leases.adopt(position, span);
     batch.seenObjects = KeyReader.findsObjects(other::kv, span);
@@ -109,6 +119,43 @@ final class Mirror {
     follow();
     compareKeys();
     return reached;
+  }
+
+  /** A source that has this mirror's position, or that of one from the destination, would return the mirror's writes. */
+  private void checkNoLoop() throws IOException, InterruptedException, GapException {
+    try {
+      for (KeyValue pair : source.kv(kv -> kv.range(RangeRequest.newBuilder().setKey(destination.positionKey()).build())).getKvsList()) {
+        checkNoLoop(pair);
+      }
+    } catch (Remote.RefusedException refused) {
+      if (!refused.is(EtcdError.PERMISSION_DENIED)) {
+        throw refused;
+      }
+      if (destination.clusterId() == position.source()) {
+        throw loop("both sides have one cluster id, so the mirror may feed its own source; let the source's user read the key " + PrefixText.of(destination.positionKey()));
+      }
+    }
+  }
+
+  private void checkNoLoop(KeyValue inSource) throws IOException, InterruptedException, GapException {
+    Position found;
+    try {
+      found = Position.decode(inSource.getValue());
+    } catch (IllegalArgumentException ordinaryKey) {
+      return;
+    }
+    boolean overlaps = found.mayCover(span) || span.contains(found.next());
+    if (overlaps && (found.source() == position.source() || found.source() == destination.clusterId())) {
+      throw loop("the mirror would feed its own source, which has the position " + PrefixText.of(inSource.getKey()) + ": the source is the destination or a copy of it. "
+          + "Correct the endpoints, or delete that key if it remains of a mirror that has ended");
+    }
+  }
+
+  private GapException loop(String reason) throws IOException, InterruptedException {
+    if (began && changes == 0) {
+      destination.deletePosition();
+    }
+    return new GapException(reason);
   }
 
   /** The position says only what the mirror wrote, and not what others have done to the destination since. */
@@ -256,6 +303,12 @@ final class Mirror {
     }
     if (answer.getCreated()) {
       checkResumed(answer.getHeader());
+      // A name may lead elsewhere after a reconnect, and a standby gets the position late.
+      loopCheckAt = destination.positionRevision();
+    }
+    if (answer.getHeader().getRevision() >= loopCheckAt) {
+      loopCheckAt = Long.MAX_VALUE;
+      checkNoLoop();
     }
     apply(answer.getEventsList());
     if (answer.getEventsCount() == 0 && !answer.getCreated() && answer.getHeader().getRevision() > reached) {
@@ -312,7 +365,11 @@ final class Mirror {
     noted = nanoTime.getAsLong();
   }
 
-  private void add(Event event, KeyValue pair) throws IOException, InterruptedException {
+  private void add(Event event, KeyValue pair) throws IOException, InterruptedException, GapException {
+    if (!isPosition(pair) && pair.getKey().endsWith(destination.positionKey())) {
+      // A proxy with a namespace may put the destination's keys inside the mirrored prefix.
+      checkNoLoop(pair);
+    }
     changes++;
     if (isPosition(pair)) {
       return;
