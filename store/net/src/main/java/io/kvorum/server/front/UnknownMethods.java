@@ -9,6 +9,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.server.base.BytesMarshaller;
 import java.util.List;
 import java.util.Set;
@@ -53,6 +54,9 @@ final class UnknownMethods extends HandlerRegistry {
       return "malformed method name: \"/" + name.replace("\\", "\\\\").replace("\"", "\\\"") + "\"";
     }
     String service = name.substring(0, slash);
+    if (service.startsWith("etcdserverpb.") && !services.contains(KVGrpc.SERVICE_NAME)) {
+      return "unknown service " + service + " on a member's peer port; use a client URL as the endpoint, whose port is 2379 by default";
+    }
     return services.contains(service) ? "unknown method " + name.substring(slash + 1) + " for service " + service : "unknown service " + service;
   }
 }
