@@ -49,7 +49,7 @@ public final class AccessRules implements HttpHandler {
     HttpRequest forwarded = request;
     if (request.path().startsWith("/v3beta/")) {
       String path = request.path().replaceFirst("/v3beta/", "/v3/");
-      forwarded = new HttpRequest(request.method(), path, request.query(), request.headers(), request.body(), request.secure(), request.origin());
+      forwarded = new HttpRequest(request.method(), path, request.query(), request.headers(), request.body(), request.secure(), request.origin(), request.streamed());
     }
     next.handle(forwarded, new WithHeaders(responder, cors));
   }

@@ -80,6 +80,11 @@ final class BodyLimits extends ChannelDuplexHandler {
   private boolean admits(Object message) {
     if (message instanceof HttpRequest request) {
       held.add(0L);
+      if (Http1Connection.isStreamed(request)) {
+        // Its StreamedBody counts the bytes.
+        announced = true;
+        return true;
+      }
       announced =
           request.decoderResult().isFailure() || !HttpUtil.isTransferEncodingChunked(request);
       long bytes =

@@ -10,8 +10,11 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.handler.codec.http.DefaultFullHttpRequest;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.EmptyHttpHeaders;
 import io.netty.handler.codec.http.FullHttpRequest;
+import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpObject;
@@ -19,6 +22,7 @@ import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.timeout.IdleStateEvent;
 import io.netty.handler.timeout.IdleStateHandler;
 import io.netty.util.ReferenceCountUtil;
@@ -26,6 +30,7 @@ import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /** An HTTP/1.1 connection: requests are answered one after the other, in order, whenever their answers come. */
@@ -50,6 +55,10 @@ final class Http1Connection extends ChannelDuplexHandler {
   private final OutboundBudget.Connection outbound;
   private final InboundBudget inbound;
   private final ArrayDeque<FullHttpRequest> waiting = new ArrayDeque<>();
+
+  /** Of the streamed requests that are served or wait, oldest first. */
+  private final ArrayDeque<StreamedBody> bodies = new ArrayDeque<>();
+  private boolean streaming;
 
   /** Null until the first request. */
   private CallOrigin origin;
@@ -89,16 +98,40 @@ final class Http1Connection extends ChannelDuplexHandler {
     if (inbound != null) {
       pipeline.addLast(new BodyLimits(requests));
     }
-    pipeline.addLast(new HttpObjectAggregator(maxBodyBytes));
+    pipeline.addLast(
+        new HttpObjectAggregator(maxBodyBytes) {
+          @Override
+          public boolean acceptInboundMessage(Object message) throws Exception {
+            return !isStreamed(message) && super.acceptInboundMessage(message);
+          }
+        });
     pipeline.addLast(new Http1Connection(handler, maxBodyBytes, secure, outbound == null ? null : outbound.connect(pipeline.channel()), requests));
+  }
+
+  /** Whether this begins a request that is served before its body has ended. */
+  static boolean isStreamed(Object message) {
+    return message instanceof io.netty.handler.codec.http.HttpRequest head && head.decoderResult().isSuccess() && HttpUtil.isTransferEncodingChunked(head)
+        && StreamedBody.isFor(head.method(), head.uri());
   }
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
-    if (!(message instanceof FullHttpRequest request)) {
+    if (message instanceof FullHttpRequest request) {
+      enqueue(context, request);
+    } else if (message instanceof io.netty.handler.codec.http.HttpRequest head) {
+      bodies.add(new StreamedBody(maxBodyBytes, inbound));
+      enqueue(context, new DefaultFullHttpRequest(head.protocolVersion(), head.method(), head.uri(), Unpooled.EMPTY_BUFFER, head.headers(), EmptyHttpHeaders.INSTANCE));
+    } else {
+      if (message instanceof HttpContent piece && piece.decoderResult().isFailure()) {
+        context.close();
+      } else if (message instanceof HttpContent piece && !bodies.isEmpty()) {
+        bodies.getLast().add(piece.content(), piece instanceof LastHttpContent);
+      }
       ReferenceCountUtil.release(message);
-      return;
     }
+  }
+
+  private void enqueue(ChannelHandlerContext context, FullHttpRequest request) {
     waitingBytes += bytes(request);
     if ((busy || !context.channel().isWritable()) && (waiting.size() >= MAX_PIPELINED || waitingBytes > MAX_WAITING_BYTES)) {
       request.release();
@@ -137,6 +170,10 @@ final class Http1Connection extends ChannelDuplexHandler {
 
   private void serve(ChannelHandlerContext context, FullHttpRequest request) {
     boolean keepAlive = HttpUtil.isKeepAlive(request);
+    streaming = isStreamed(request);
+    if (streaming && HttpUtil.is100ContinueExpected(request)) {
+      context.writeAndFlush(new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
+    }
     version = request.protocolVersion().isKeepAliveDefault() ? HttpVersion.HTTP_1_1 : HttpVersion.HTTP_1_0;
     context.channel().config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, isProbe(request));
     if (request.decoderResult().cause() instanceof HeaderLimits.Refused refused) {
@@ -186,6 +223,14 @@ final class Http1Connection extends ChannelDuplexHandler {
       context.close();
       return;
     }
+    ready(context);
+  }
+
+  private void ready(ChannelHandlerContext context) {
+    if (streaming) {
+      streaming = false;
+      bodies.removeFirst().close();
+    }
     busy = false;
     next(context);
   }
@@ -197,7 +242,8 @@ final class Http1Connection extends ChannelDuplexHandler {
     if (!uri.host().isEmpty()) {
       headers.put("host", uri.host());
     }
-    return new HttpRequest(request.method().name(), uri.path(), uri.query(), headers, ByteBufUtil.getBytes(request.content()), secure, origin);
+    return new HttpRequest(request.method().name(), uri.path(), uri.query(), headers, ByteBufUtil.getBytes(request.content()), secure, origin,
+        streaming ? Optional.of(bodies.getFirst()) : Optional.empty());
   }
 
   private DefaultFullHttpResponse message(HttpResponse response, boolean keepAlive, boolean head) {
@@ -221,8 +267,7 @@ final class Http1Connection extends ChannelDuplexHandler {
       written.addListener(ChannelFutureListener.CLOSE);
       return;
     }
-    busy = false;
-    next(context);
+    ready(context);
   }
 
   /** What is no HTTP object comes from gRPC's transport, which shares the channel: its commands to close. */
@@ -261,6 +306,7 @@ final class Http1Connection extends ChannelDuplexHandler {
   public void channelInactive(ChannelHandlerContext context) throws Exception {
     waiting.forEach(FullHttpRequest::release);
     waiting.clear();
+    bodies.forEach(StreamedBody::close);
     if (current != null) {
       current.gone();
       current = null;

@@ -3,6 +3,7 @@ package io.kvorum.server.front;
 import io.grpc.Status;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
@@ -18,6 +19,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Serves plain HTTP requests on an HTTP/2 connection that belongs to gRPC's transport. Streams
@@ -48,6 +50,7 @@ final class Http2Requests extends Http2FrameListenerDecorator {
     private final Http2Headers headers;
     private final Http2Exchange exchange;
     private final ByteArrayOutputStream body = new ByteArrayOutputStream();
+    private Optional<StreamedBody> streamed = Optional.empty();
     private long heldBytes;
     private boolean answered;
 
@@ -106,6 +109,7 @@ final class Http2Requests extends Http2FrameListenerDecorator {
       if (request.heldBytes > 0) {
         inbound.release(request.heldBytes);
       }
+      request.streamed.ifPresent(StreamedBody::close);
       request.exchange.gone();
     }
   }
@@ -187,8 +191,14 @@ final class Http2Requests extends Http2FrameListenerDecorator {
                 context.newPromise());
         connection.flush(context);
       }
+      if (!headers.contains(HttpHeaderNames.CONTENT_LENGTH)
+          && StreamedBody.isFor(headers.method(), headers.path())) {
+        known.streamed = Optional.of(new StreamedBody(maxBodyBytes, inbound));
+        serve(known);
+      }
     }
     if (end) {
+      known.streamed.ifPresent(body -> body.add(Unpooled.EMPTY_BUFFER, true));
       serve(known);
     }
     return true;
@@ -203,6 +213,7 @@ final class Http2Requests extends Http2FrameListenerDecorator {
       return super.onDataRead(context, stream, data, padding, end);
     }
     int bytes = data.readableBytes();
+    request.streamed.ifPresent(body -> body.add(data, end));
     if (!request.answered) {
       take(request, data);
     }
@@ -312,6 +323,7 @@ final class Http2Requests extends Http2FrameListenerDecorator {
         headers,
         request.body.toByteArray(),
         secure,
-        origin);
+        origin,
+        request.streamed);
   }
 }

@@ -29,11 +29,14 @@ import io.kvorum.protocol.v3electionpb.ElectionGrpc;
 import io.kvorum.protocol.v3lockpb.LockGrpc;
 import io.kvorum.server.front.HttpHandler;
 import io.kvorum.server.front.HttpRequest;
+import io.kvorum.server.front.StreamedBody;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -134,20 +137,26 @@ public final class Gateway implements HttpHandler {
         headers.put("authorization", "Bearer " + cookie.strip().substring("token=".length()));
       }
     }
-    return new HttpRequest("POST", request.path(), request.query(), headers, new byte[0], request.secure(), request.origin().overWebSocket());
+    return new HttpRequest("POST", request.path(), request.query(), headers, new byte[0], request.secure(), request.origin().overWebSocket(), Optional.empty());
+  }
+
+  /** Starts a call whose requests are still arriving. */
+  private StreamExchange stream(HttpRequest request, GatewayMethod method, Responder responder, Consumer<Consumer<byte[]>> receive) {
+    JsonForms forms = parts.get().forms();
+    SocketRequests requests = new SocketRequests(receive, threads, method.request(), forms);
+    StreamExchange exchange = new StreamExchange(call(method), responder, forms, requests);
+    requests.onMore(exchange::send);
+    exchange.start(metadata(request));
+    return exchange;
   }
 
   private void serve(HttpRequest request, WebSocket socket) {
-    JsonForms forms = parts.get().forms();
     GatewayMethod method = parts.get().methods().get(request.path());
     if (method != null && method.takesManyRequests()) {
-      SocketRequests requests = new SocketRequests(socket, threads, method.request(), forms);
-      StreamExchange exchange = new StreamExchange(call(method), socket, forms, requests);
-      requests.onMore(exchange::send);
-      exchange.start(metadata(request));
+      stream(request, method, socket, socket::receive);
     } else if (method != null) {
       socket.receive(
-          body -> work(request, socket, () -> serve(new HttpRequest("POST", request.path(), request.query(), request.headers(), body, request.secure(), request.origin()), (Responder) socket)));
+          body -> work(request, socket, () -> serve(new HttpRequest("POST", request.path(), request.query(), request.headers(), body, request.secure(), request.origin(), Optional.empty()), (Responder) socket)));
     } else {
       serve(request, (Responder) socket);
     }
@@ -162,6 +171,12 @@ public final class Gateway implements HttpHandler {
     }
     if (!request.method().equals("POST")) {
       responder.respond(forms.refusal(Status.UNIMPLEMENTED.withDescription("Method Not Allowed")));
+      return;
+    }
+    if (request.streamed().isPresent()) {
+      StreamedBody body = request.streamed().get();
+      StreamExchange exchange = stream(request, method, responder, body::receive);
+      body.onOverflow(() -> threads.execute(exchange::refuse));
       return;
     }
     JsonValues values = new JsonValues(new String(request.body(), StandardCharsets.UTF_8));

@@ -1,25 +1,27 @@
 package io.kvorum.server.gateway;
 
 import com.google.protobuf.Message;
-import io.kvorum.server.front.HttpHandler;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 
-/** The requests that come as messages of a WebSocket, any number in each. The next message is taken when those of the one before have been sent on. */
+/** The requests that come as messages of a WebSocket or as pieces of a streamed body, any number in each. The next message is taken when those of the one before have been sent on. */
 final class SocketRequests implements Requests {
-  private final HttpHandler.WebSocket socket;
+  private final Consumer<Consumer<byte[]>> receive;
   private final Executor threads;
   private final Message empty;
   private final JsonForms forms;
   private Runnable onMore = () -> {};
   private Requests.Written message;
   private boolean waiting;
+  private boolean ended;
 
   /**
+   * @param receive runs an action with the next message, or with null after the last
    * @param threads where messages are read
    */
-  SocketRequests(HttpHandler.WebSocket socket, Executor threads, Message empty, JsonForms forms) {
-    this.socket = socket;
+  SocketRequests(Consumer<Consumer<byte[]>> receive, Executor threads, Message empty, JsonForms forms) {
+    this.receive = receive;
     this.threads = threads;
     this.empty = empty;
     this.forms = forms;
@@ -37,7 +39,7 @@ final class SocketRequests implements Requests {
       waiting = true;
       // From here on it no longer counts as held.
       message = null;
-      socket.receive(bytes -> threads.execute(() -> take(bytes)));
+      receive.accept(bytes -> threads.execute(() -> take(bytes)));
     }
     return next;
   }
@@ -45,13 +47,14 @@ final class SocketRequests implements Requests {
   private void take(byte[] bytes) {
     synchronized (this) {
       waiting = false;
-      message = new Requests.Written(new JsonValues(new String(bytes, StandardCharsets.UTF_8)), empty, forms);
+      ended = bytes == null;
+      message = ended ? null : new Requests.Written(new JsonValues(new String(bytes, StandardCharsets.UTF_8)), empty, forms);
     }
     onMore.run();
   }
 
   @Override
   public synchronized boolean over() {
-    return message != null && message.failed();
+    return ended || (message != null && message.failed());
   }
 }

@@ -22,7 +22,7 @@ final class StreamExchange extends ClientCall.Listener<Message> {
   private final JsonForms forms;
   private final Requests requests;
   private boolean requestsDone;
-  private boolean refused;
+  private volatile boolean refused;
   private HttpHandler.Stream out;
 
   StreamExchange(ClientCall<Message, Message> call, HttpHandler.Responder responder, JsonForms forms, Requests requests) {
@@ -43,6 +43,12 @@ final class StreamExchange extends ClientCall.Listener<Message> {
   private synchronized void cancel(String reason) {
     requestsDone = true;
     call.cancel(reason, null);
+  }
+
+  /** Ends the call, because a request or a response has found no memory. */
+  void refuse() {
+    refused = true;
+    cancel("no memory for the call");
   }
 
   /** Sends what there is to send. */
@@ -72,8 +78,7 @@ final class StreamExchange extends ClientCall.Listener<Message> {
     }
     byte[] line = forms.resultLine(message);
     if (line.length > OutboundBudget.SMALL_BYTES && !responder.reserve(line.length)) {
-      refused = true;
-      cancel("no memory for the response");
+      refuse();
       return;
     }
     begin();
