@@ -31,7 +31,8 @@ public record TimesService(Kernel kernel, RevisionTimes times, InstantSource clo
     if (second > clock.instant().getEpochSecond() + 1) {
       response.setUnknownReason("that time is in the future by the member's clock");
     } else if (revision == 0) {
-      response.setUnknownReason("the member has no reliable record of that time");
+      response.setUnknownReason(
+          "the member has no reliable record of that time, which may be before its cluster began");
     } else {
       // The index also has the revisions of a batch that is not published yet.
       response.setRevision(Math.min(revision, response.getHeader().getRevision()));
