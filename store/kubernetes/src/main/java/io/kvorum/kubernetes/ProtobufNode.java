@@ -106,7 +106,7 @@ record ProtobufNode(Descriptor type, ByteString bytes) implements Node {
   private String time() throws IOException {
     long limit = Instant.MAX.getEpochSecond() / 2;
     long seconds = Math.clamp(number("seconds"), -limit, limit);
-    return Instant.ofEpochSecond(seconds, (int) number("nanos")).toString();
+    return Instant.ofEpochSecond(seconds, number("nanos")).toString();
   }
 
   private long number(String name) throws IOException {
