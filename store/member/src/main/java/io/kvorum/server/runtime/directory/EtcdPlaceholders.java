@@ -35,12 +35,12 @@ final class EtcdPlaceholders {
     return EtcdDatabase.isPlaceholder(database) || CheckedFiles.exists(wal);
   }
 
-  /** Writes what is missing. A database with data and a WAL directory with files are left. */
+  /** Writes what is missing. A database with data is left, and so is the member's own WAL. */
   void write() throws IOException {
     if (!EtcdDatabase.isPlaceholder(database) && !EtcdDatabase.holdsData(database)) {
       replaceDatabase();
     }
-    if (CheckedFiles.list(wal.getParent()).isEmpty()) {
+    if (!CheckedFiles.exists(wal) && !Directories.hasLog(wal.getParent())) {
       writeWal();
     }
   }
