@@ -86,7 +86,8 @@ final class PlannedCluster {
   /** Kubernetes drops its alpha and beta versions, and administrators drop encryption keys. */
   private static String encodingOf(ObjectVersion it) {
     String version = it.object().apiVersion();
-    boolean early = !it.isCustom() && version.matches(".*v\\d+(alpha|beta)\\d+");
+    // CRDs and APIServices, whose keys have a group, are still stored as v1beta1.
+    boolean early = it.name().group().isEmpty() && version.matches(".*v\\d+(alpha|beta)\\d+");
     return it.object().encryption().orElse(early ? version : "plain text");
   }
 

@@ -219,6 +219,8 @@ final class TypeRules {
     String path = "spec.conversion.webhook.clientConfig.service";
     if (it.is("apiservices")) {
       path = "spec.service";
+    } else if (it.isContainer() && it.object().apiVersion().endsWith("/v1beta1")) {
+      path = "spec.conversion.webhookClientConfig.service";
     } else if (it.object().all("webhooks.failurePolicy").contains("Fail")) {
       path = "webhooks.clientConfig.service";
     }

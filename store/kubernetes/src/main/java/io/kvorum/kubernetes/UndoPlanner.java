@@ -244,7 +244,7 @@ public final class UndoPlanner {
       return "unread: its owners, deletion, volume and address are not checked";
     }
     boolean erases = it.is("persistentvolumes") && !TypeRules.isRetained(it);
-    return erases ? "as Retain until its claim is bound" : "";
+    return erases ? "as Retain until its PVC is bound" : "";
   }
 
   /**

@@ -46,6 +46,7 @@ class UndoAccidentsTest {
   private long put(String key, String metadata, String rest) {
     String uid = metadata.contains("'UID'") ? "" : ",'uid':'" + name(key) + "'";
     String version = key.startsWith("a.io/") ? "a.io/v1" : "v1";
+    version = key.equals(CRD) ? "apiextensions.k8s.io/v1beta1" : version;
     String json =
         "{'apiVersion':'%s','kind':'Kind','metadata':{'name':'%s'%s%s}%s}"
             .formatted(version, name(key), uid, metadata.replace("'UID'", "'uid'"), rest);
@@ -367,6 +368,19 @@ class UndoAccidentsTest {
     assertThat(run.out())
         .contains("add that version to its CRD", "its Service is gone", "k8s:enc:aesgcm:v1:key1:");
     assertThat(objects()).isEqualTo(before);
+  }
+
+  @Test
+  void theOnlyCrdComesBackButNoObjectThatItCannotConvert() throws Exception {
+    String service = "{'webhookClientConfig':{'service':{'namespace':'shop','name':'hook'}}}";
+    put(CRD, "", ",'spec':{'versions':[{'name':'v1'},{'name':'v2'}],'conversion':" + service + "}");
+    put("a.io/dbs/shop/db", "", "");
+    delete("a.io/", CRD);
+
+    CommandRun run = world.runPrinted(world.run("deleted").output().stripTrailing() + " --apply");
+
+    run.error(3);
+    assertThat(run.out()).contains("create /registry/" + CRD, "conversion webhook is gone");
   }
 
   @Test
