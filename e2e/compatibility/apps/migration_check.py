@@ -23,6 +23,7 @@ from migration_members import MEMBERS, Balancer, Cluster, run
 from patroni_check import Node, query, wait_for
 
 RESTARTS = 3
+OLD_TERM = 8  # above what the first elections of a new cluster reach
 LIMIT_SECONDS = 120
 ROOT = "--user=root:root"
 TIMEOUTS = ("--command-timeout=30s", "--dial-timeout=30s")
@@ -107,6 +108,16 @@ class Migration:
         if rolling:
             assert query(self.node, "SELECT pg_postmaster_start_time()") == started, "a rolling restart has demoted the primary"
 
+    def raise_term(self, term: int) -> None:
+        for _ in range(term):
+            status = self.status(self.old)
+            if status["raftTerm"] >= term:
+                break
+            members = json.loads(self.ctl(self.old, "member", "list", "-w", "json"))["members"]
+            follower = next(member["ID"] for member in members if member["ID"] != status["leader"])
+            run(self.etcdctl, "--endpoints", self.old.endpoints, ROOT, *TIMEOUTS, "move-leader", f"{follower:x}")
+        self.works()
+
     def save(self, cluster: Cluster) -> str:
         snapshot = str(self.folder / "snapshot.db")
         self.ctl(cluster, "snapshot", "save", snapshot)
@@ -159,27 +170,21 @@ class Migration:
         for member in range(MEMBERS):
             run("sh", "-c", self.old.logged(member, "command"))
         self.old.start(self.etcd)
-        for _ in range(term):
-            status = self.status(self.old)
-            if status["raftTerm"] >= term:
-                break
-            members = json.loads(self.ctl(self.old, "member", "list", "-w", "json"))["members"]
-            follower = next(member["ID"] for member in members if member["ID"] != status["leader"])
-            run(self.etcdctl, "--endpoints", self.old.endpoints, ROOT, *TIMEOUTS, "move-leader", f"{follower:x}")
         self.count = count
-        self.works()
+        self.raise_term(term)
+
+    def from_snapshot(self, *restore: str) -> None:
+        """The same flags give the same cluster id, under which the Raft term must not fall."""
+        self.raise_term(OLD_TERM)
+        self.move(self.old, self.old, self.kvorum, *restore)
+        self.survives_restarts(self.old)
+        self.back_to_etcd(self.old)
 
     def restored(self) -> None:
-        self.old.token += "+"
-        self.move(self.old, self.old, self.kvorum, self.etcdutl, "snapshot", "restore")
-        self.survives_restarts(self.old)
-        self.back_to_etcd(self.old)
+        self.from_snapshot(self.etcdutl, "snapshot", "restore")
 
     def imported(self) -> None:
-        """The same flags give the same cluster id, under which the Raft term must not fall."""
-        self.move(self.old, self.old, self.kvorum, self.kvorum, "import")
-        self.survives_restarts(self.old)
-        self.back_to_etcd(self.old)
+        self.from_snapshot(self.kvorum, "import")
 
     def mirrored(self) -> None:
         imported = self.new.create(self.kvorum, "import", "-w", "json", self.save(self.old))
