@@ -32,7 +32,7 @@ import picocli.CommandLine.TypeConversionException;
  * variables, and reports failures.
  */
 public abstract class ClientCommand implements Callable<Integer> {
-  static final int FAILED = 1;
+  protected static final int FAILED = 1;
   private static final int USAGE = 2;
 
   protected final CommandContext shell;
@@ -180,12 +180,12 @@ public abstract class ClientCommand implements Callable<Integer> {
     shell.err().println(spec.name() + ": " + message);
   }
 
-  final int fail(int exitCode, String message) {
+  protected final int fail(int exitCode, String message) {
     warn(message);
     return exitCode;
   }
 
-  static String reason(Status status) {
+  protected static String reason(Status status) {
     return EtcdError.USER_NAME_IS_EMPTY.is(status)
         ? Calls.reason(status) + " (authentication is on: give --user or a client certificate)"
         : Calls.reason(status);

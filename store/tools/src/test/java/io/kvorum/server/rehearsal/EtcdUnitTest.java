@@ -1,4 +1,4 @@
-package io.kvorum.server.cli;
+package io.kvorum.server.rehearsal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,4 +1,4 @@
-package io.kvorum.server.cli;
+package io.kvorum.server.rehearsal;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 

@@ -1,4 +1,4 @@
-package io.kvorum.server.cli;
+package io.kvorum.server.rehearsal;
 
 import io.kvorum.files.CheckedFiles;
 import io.kvorum.server.base.TextFile;

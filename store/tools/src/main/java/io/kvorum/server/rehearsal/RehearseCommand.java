@@ -1,4 +1,4 @@
-package io.kvorum.server.cli;
+package io.kvorum.server.rehearsal;
 
 import com.google.gson.JsonObject;
 import io.grpc.StatusRuntimeException;
@@ -13,6 +13,10 @@ import io.kvorum.protocol.etcdserverpb.StatusResponse;
 import io.kvorum.protocol.internal.MachineState;
 import io.kvorum.server.base.ScratchDirectory;
 import io.kvorum.server.base.TextFile;
+import io.kvorum.server.cli.ClientCommand;
+import io.kvorum.server.cli.CommandContext;
+import io.kvorum.server.cli.Printer;
+import io.kvorum.server.cli.Session;
 import io.kvorum.server.config.ConfigParser;
 import io.kvorum.server.config.FlagTable;
 import io.kvorum.server.config.Parsed;
