@@ -95,6 +95,13 @@ func TestRehearsalNamesWhatWouldStopTheMigration(t *testing.T) {
 	rehearse(t, m, []string{"--", "--data-dir", m.Dir, "--no-such-flag"}, 1, "kvorum rehearse: .*not defined: -no-such-flag")
 	rehearse(t, m, []string{"--", "--data-dir", c.Dir}, 1, "failed directory .* is not etcd's data", "ok conversion")
 
+	rehearse(t, m, []string{"--", "--data-dir", m.Dir, "--cert-file", "/missing.pem", "--key-file", "/missing.key"}, 1, "failed tls .*/missing")
+	relative := fileWith(t, filepath.Join(c.Dir, "relative.service"), "[Service]\nWorkingDirectory="+c.Dir+"\nExecStart=/usr/bin/etcd\n")
+	rehearse(t, m, []string{"--unit", relative}, 1, "kvorum rehearse: .*run this in "+c.Dir)
+	hardened := fileWith(t, filepath.Join(c.Dir, "hardened.service"), "[Service]\nMemoryDenyWriteExecute=true\nExecStart=/usr/bin/etcd --data-dir "+m.Dir+
+		"\nExecStartPre=/usr/bin/etcdutl snapshot status "+m.Dir+"/member/snap/db\n")
+	rehearse(t, m, []string{"--unit", hardened}, 0, "warning unit MemoryDenyWriteExecute", "warning jobs .*hardened.service")
+
 	other := runningEtcd(t, newCluster(t, 1))
 	rehearse(t, m, []string{"--", "--data-dir", other.Dir}, 1, "failed directory .* another cluster")
 

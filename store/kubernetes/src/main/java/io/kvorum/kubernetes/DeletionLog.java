@@ -142,8 +142,7 @@ public final class DeletionLog {
                 it.containers().stream().map(pendingRoots::get),
                 Stream.of(rootsByUid.get(it.text("spec.claimRef.uid"))))
             .flatMap(roots -> roots);
-    boolean ofPod = it.object().owners().stream().anyMatch(owner -> owner.kind().equals("Pod"));
-    long own = TypeRules.of(it).routine() || ofPod ? ROUTINE : mark.revision;
+    long own = TypeRules.of(it).routine() || it.belongsToPod() ? ROUTINE : mark.revision;
     long root = causes.filter(Objects::nonNull).max(Long::compare).orElse(own);
     if (it.object().isReadable()) {
       rootsByUid.put(it.object().uid(), root);

@@ -99,6 +99,18 @@ public record ObjectVersion(
     return new ObjectName("", kind, namespace, reference.name()).means(name);
   }
 
+  /** A StatefulSet that scales down gives a PVC to its pod, so that it is collected with that. */
+  boolean isScaledDownClaim() {
+    return is("persistentvolumeclaims")
+        && object.owners().stream()
+            .anyMatch(it -> it.kind().equals("Pod") && name.name().endsWith("-" + it.name()));
+  }
+
+  /** Whether this has no use without a pod. */
+  boolean belongsToPod() {
+    return !isScaledDownClaim() && object.owners().stream().anyMatch(it -> it.kind().equals("Pod"));
+  }
+
   /** Helm marks the record of a release before it deletes the objects of that release. */
   boolean isHelmRelease() {
     return (is("secrets") || is("configmaps")) && name.name().startsWith("sh.helm.release.v1.");

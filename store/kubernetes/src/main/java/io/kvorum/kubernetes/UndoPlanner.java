@@ -85,7 +85,7 @@ public final class UndoPlanner {
     for (KeyValue pair; (pair = source.next()) != null; ) {
       ObjectVersion it = ObjectVersion.of(registry, pair);
       if (TypeRules.of(it).stage() != Stage.REMADE) {
-        wanted.put(it.key(), it);
+        wanted.put(it.key(), it.isScaledDownClaim() ? it.withoutOwners() : it);
         names.add(it.name());
         bytes += pair.getSerializedSize();
       }
@@ -174,8 +174,7 @@ public final class UndoPlanner {
         TypeRules.of(it).stage() == Stage.REVISION
             && it.isControlled()
             && owners.stream().noneMatch(owner -> cluster.isPlanned(owner.key()));
-    boolean ofPod = orphan && it.object().owners().getFirst().kind().equals("Pod");
-    if (stale || ofPod) {
+    if (stale || (orphan && it.belongsToPod())) {
       cluster.planned.remove(it.key());
       return;
     }

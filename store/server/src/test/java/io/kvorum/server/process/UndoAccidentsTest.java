@@ -248,6 +248,20 @@ class UndoAccidentsTest {
   }
 
   @Test
+  void aClaimThatAScaleDownHasDeletedComesBackWithoutItsPod() throws Exception {
+    volume("", "Retain", "Bound");
+    claim("");
+    Map<String, String> before = objects();
+    claim(ownedBy("db-0").replace("Kind", "Pod"));
+    put("persistentvolumeclaims/shop/db-0-scratch", ownedBy("db-0").replace("Kind", "Pod"), "");
+    delete("persistentvolumeclaims/");
+
+    assertThat(undo().output()).contains("set their PVs to Retain");
+
+    assertThat(objects()).isEqualTo(before);
+  }
+
+  @Test
   void nothingComesBackThatWouldGetAnEmptyVolume() throws Exception {
     put(CRD, "", ",'spec':{'versions':[{'name':'v1'}]}");
     put("a.io/dbs/shop/cluster", "", "");

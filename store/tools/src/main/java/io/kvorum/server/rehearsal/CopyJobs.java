@@ -17,7 +17,9 @@ final class CopyJobs {
   private static final int FILE_BYTES_MAX = 256 << 10;
   private static final Pattern PATH = Pattern.compile("(?<![\\w/])/[\\w./@+-]+");
   private static final Pattern COPIES =
-      Pattern.compile("\\b(s?cp|rsync|tar|dd|g?zip|restic|borg|rclone|sync|etcd[cu]tl backup)\\s");
+      Pattern.compile(
+          "\\b(s?cp|rsync|tar|dd|g?zip|restic|borg|rclone|sync|bbolt|etcd[cu]tl (backup|snapshot"
+              + " status))\\s");
 
   final Set<Path> found = new TreeSet<>();
   final Set<Path> unreadable = new TreeSet<>();
@@ -35,7 +37,9 @@ final class CopyJobs {
         CheckedFiles.list(place).forEach(file -> search(file, depth + 1));
       } else if (CheckedFiles.isRegularFile(place) && Files.size(place) <= FILE_BYTES_MAX) {
         String text = Files.readString(place, ISO_8859_1).replaceAll("(?m)^\\h*#.*", "");
-        if (data.matcher(text).find() && COPIES.matcher(text).find()) {
+        if (text.indexOf('\0') >= 0) {
+          return;
+        } else if (data.matcher(text).find() && COPIES.matcher(text).find()) {
           found.add(place.toRealPath());
         }
         for (MatchResult named : PATH.matcher(text).results().toList()) {

@@ -29,13 +29,15 @@ final class EtcdUnit {
       Pattern.compile("(?m)^\\h*(\\w+)\\h*=\\h*(" + QUOTED + "|.*?)\\h*$");
 
   final Map<String, String> environment = new HashMap<>();
+  final List<Path> files;
   private final Map<String, List<String>> settings = new HashMap<>();
   private final String name;
 
   /** Reads a unit, given by its name or its path, with its drop-ins and environment files. */
   EtcdUnit(String unit, List<Path> directories) throws IOException {
     name = unit.replaceAll(".*/|\\.service$", "");
-    for (Path file : files(unit, new ArrayList<>(directories))) {
+    files = files(unit, new ArrayList<>(directories));
+    for (Path file : files) {
       for (MatchResult line : assignments(file, " ")) {
         settings.computeIfAbsent(line.group(1), _ -> new ArrayList<>()).add(line.group(2));
       }
@@ -77,8 +79,9 @@ final class EtcdUnit {
     return files;
   }
 
-  String user() throws IOException {
-    return values("User").isEmpty() ? "root" : values("User").getLast();
+  /** Returns the value of a setting that has only one. */
+  String last(String key, String absent) throws IOException {
+    return values(key).isEmpty() ? absent : values(key).getLast();
   }
 
   /** Returns the words after etcd's name, which may follow that of a wrapper or a shell. */
@@ -98,7 +101,8 @@ final class EtcdUnit {
         return command.subList(i + 1, command.size());
       }
     }
-    throw new IOException("ExecStart of " + name + " does not name etcd; add its flags after --");
+    throw new IOException(
+        "ExecStart of " + name + " does not start etcd directly; add its flags after --");
   }
 
   /** An empty assignment discards the earlier ones. */

@@ -31,6 +31,9 @@ import io.kvorum.server.runtime.EtcdConversion;
 import io.kvorum.server.runtime.directory.ConversionFiles;
 import io.kvorum.server.runtime.directory.WalLocation;
 import io.kvorum.server.standby.RemoteCluster;
+import io.kvorum.server.tls.TlsException;
+import io.kvorum.server.tls.TlsFiles;
+import io.kvorum.server.tls.TlsSettings;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -89,6 +92,13 @@ public final class RehearseCommand extends ClientCommand {
       return fail(FAILED, denied.getFile() + DENIED);
     }
     ServerConfig config = config(unit);
+    if (unit != null) {
+      checkUnit(unit, config);
+    }
+    if (config.cluster().forceNew()) {
+      report("warning", "flags", "--force-new-cluster drops the other members; remove it");
+    }
+    check("tls", () -> certificates(config.security()));
     try (Session session = open()) {
       StatusResponse status =
           session.call(
@@ -104,7 +114,7 @@ public final class RehearseCommand extends ClientCommand {
             return "etcd " + status.getVersion() + " at " + session.lastUsed;
           });
       check("directory", () -> directory(config, status, unit));
-      jobs(config.dataDir());
+      jobs(config.dataDir(), unit == null ? List.of() : unit.files);
       int member = session.endpoints().indexOf(session.lastUsed);
       try (RemoteCluster etcd = RemoteCluster.of(session.cluster, session.limits, member)) {
         check("conversion", () -> convert(etcd, status, config));
@@ -142,6 +152,32 @@ public final class RehearseCommand extends ClientCommand {
     return serve.config();
   }
 
+  private void checkUnit(EtcdUnit unit, ServerConfig config) throws IOException {
+    Path working = Path.of(unit.last("WorkingDirectory", "/").replaceFirst("^-", ""));
+    require(
+        config.dataDir().isAbsolute() || Files.isSameFile(working, Path.of(".")),
+        "the unit's data directory is relative, so run this in " + working);
+    if (unit.last("MemoryDenyWriteExecute", "no").matches("yes|true|on|1")) {
+      report("warning", "unit", "MemoryDenyWriteExecute stops a JVM; remove it");
+    }
+    String limit = unit.last("MemoryMax", unit.last("MemoryLimit", "infinity"));
+    if (!limit.equals("infinity")) {
+      report("warning", "unit", "check that the memory limit " + limit + " is enough for Kvorum");
+    }
+  }
+
+  private static String certificates(ServerConfig.Security security) throws IOException {
+    try {
+      for (TlsSettings settings : List.of(security.client(), security.peer())) {
+        TlsFiles.open(settings);
+      }
+    } catch (TlsException unusable) {
+      throw new IOException(unusable.getMessage(), unusable);
+    }
+    boolean none = security.client().isEmpty() && security.peer().isEmpty();
+    return none ? "no certificate is configured" : "Kvorum reads the certificates and keys";
+  }
+
   private String directory(ServerConfig config, StatusResponse status, EtcdUnit unit)
       throws IOException {
     var files = new ConversionFiles(config.dataDir(), WalLocation.of(config), FailPoint.NONE);
@@ -166,7 +202,7 @@ public final class RehearseCommand extends ClientCommand {
       EtcdWal wal = EtcdWal.read(live);
       require(
           wal.clusterId() == status.getHeader().getClusterId(),
-          files.member() + " belongs to another cluster than --endpoints");
+          files.etcdWal() + " belongs to another cluster than --endpoints");
       check(
           "v2 keys",
           () -> {
@@ -183,7 +219,7 @@ public final class RehearseCommand extends ClientCommand {
 
   private static String owner(ConversionFiles files, EtcdUnit unit) throws IOException {
     Path database = files.snap().resolve("db");
-    String name = unit == null ? Files.getOwner(database).getName() : unit.user();
+    String name = unit == null ? Files.getOwner(database).getName() : unit.last("User", "root");
     UserPrincipal user =
         database.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName(name);
     List<Path> needed = new ArrayList<>(List.of(files.member(), files.snap(), database));
@@ -198,8 +234,9 @@ public final class RehearseCommand extends ClientCommand {
     return "start Kvorum as the user " + name;
   }
 
-  private void jobs(Path dataDir) throws IOException {
-    CopyJobs jobs = new CopyJobs(dataDir);
+  private void jobs(Path dataDir, List<Path> unitFiles) throws IOException {
+    CopyJobs jobs = new CopyJobs(dataDir.toAbsolutePath());
+    unitFiles.forEach(file -> jobs.search(file, 0));
     CheckedFiles.list(Path.of("/etc")).stream()
         .filter(file -> file.toString().matches("/etc/(ana)?cron.*"))
         .forEach(file -> jobs.search(file, 0));
@@ -215,8 +252,8 @@ public final class RehearseCommand extends ClientCommand {
           "warning",
           "jobs",
           jobs.found
-              + " may copy etcd's files, which will be no backup; use kvorum backup or etcdctl"
-              + " snapshot save");
+              + " may copy or open etcd's files, which will be no backup; use kvorum backup or"
+              + " etcdctl snapshot save");
     }
   }
 

@@ -121,6 +121,16 @@ final class ObjectRestore {
     return findings.stream().anyMatch(finding -> finding.action() == UndoPlan.Action.UNSAFE);
   }
 
+  /** Returns how to undo the run. */
+  String reverse() {
+    boolean simple =
+        plan.writes().stream()
+            .allMatch(it -> it.action() == UndoPlan.Action.CREATE && !it.wanted().isStorage());
+    return simple
+        ? "To undo this run, delete the objects with kubectl."
+        : "Before you delete any of these objects again, set their PVs to Retain.";
+  }
+
   private record SessionStore(Session session) implements ObjectWriter.Store {
     @Override
     public KeyValue get(ByteString key) throws IOException, InterruptedException {

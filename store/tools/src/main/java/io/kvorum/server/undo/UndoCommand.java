@@ -406,7 +406,7 @@ public final class UndoCommand extends ClientCommand {
       // The saved changes stay for what a repeated run may bring back.
       continued |= objects.write(report);
       String result = report.isIncomplete() ? "Partly done" : "Done";
-      report.say(result + ". To undo this run, delete the objects with kubectl.", "undo", null);
+      report.say(result + ". " + objects.reverse(), "undo", null);
       return;
     }
     PlanWriter writer = new PlanWriter(session, deleted, report, atomic);

@@ -52,7 +52,7 @@ final class EtcdUnitTest {
 
     EtcdUnit unit = read("etcd.service");
 
-    assertThat(unit.user()).isEqualTo("etcd");
+    assertThat(unit.last("User", "root")).isEqualTo("etcd");
     assertThat(unit.flags()).containsExactly("--log-level", "warn", "--max-txn-ops=5");
     assertThat(unit.environment)
         .containsEntry("ETCD_NAME", Files.readString(Path.of("/proc/sys/kernel/hostname")).strip())
@@ -81,7 +81,7 @@ final class EtcdUnitTest {
 
     EtcdUnit unit = read("etcd@one");
 
-    assertThat(unit.user()).isEqualTo("root");
+    assertThat(unit.last("User", "root")).isEqualTo("root");
     assertThat(unit.environment).isEqualTo(Map.of("A", "2", "B", "x y"));
     assertThat(unit.flags())
         .containsExactly("--name", "one", "--data-dir=/srv/x y", "--log-level", "info");
@@ -101,7 +101,7 @@ final class EtcdUnitTest {
     EtcdUnit unit = read(root + "/elsewhere/etcd.service");
 
     assertThat(unit.flags()).containsExactly("--name=one");
-    assertThat(unit.user()).isEqualTo("etcd");
+    assertThat(unit.last("User", "root")).isEqualTo("etcd");
   }
 
   @Test
