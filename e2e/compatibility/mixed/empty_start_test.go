@@ -29,7 +29,7 @@ func TestNoMistakeInThePathStartsAnEmptyCluster(t *testing.T) {
 			t.Fatalf("a refused start has changed the files:\n%s", after)
 		}
 	}
-	mistakes(home, data+"/member", data+"/member/wal", data+"/default", data+".etcd", home+"/data/default")
+	mistakes(home, data+"/member", data+"/member/wal", data+"/default", data+".etcd", home+"/data/default", c.Dir, c.Dir+"/etdc/default", c.Dir+"/kvorum")
 
 	c.Extra = []string{"--wal-dir", data}
 	mistakes(filepath.Join(t.TempDir(), "swapped"))

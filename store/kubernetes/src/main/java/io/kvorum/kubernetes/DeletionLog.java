@@ -116,7 +116,7 @@ public final class DeletionLog {
     } else {
       begin(possible != null && isMark(possible, last) ? possible : last, last.millis);
     }
-    if (it.is("persistentvolumes") && TypeRules.isReclaimed(it)) {
+    if (TypeRules.isReclaimed(it)) {
       reclaimed.put(it.key(), it);
     }
   }

@@ -88,7 +88,7 @@ final class TypeRules {
       case "limitranges", "resourcequotas", "priorityclasses", "runtimeclasses", "storageclasses" ->
           new Rule(Stage.CONFIGURATION, false);
       case "services" -> new Rule(Stage.CONFIGURATION, false, TypeRules::addresses);
-      case "nodes" -> new Rule(Stage.CONFIGURATION, true, TypeRules::addresses);
+      case "nodes" -> new Rule(Stage.CONFIGURATION, wasGivenUp(it), TypeRules::addresses);
       case "leases", "csinodes", "certificatesigningrequests" -> new Rule(Stage.WORKLOAD, true);
       case "secrets" -> new Rule(Stage.SECRET, false);
       case "replicasets", "controllerrevisions" -> new Rule(Stage.REVISION, it.isControlled());
@@ -113,6 +113,12 @@ final class TypeRules {
   private static boolean listsPods(ObjectVersion endpoints) {
     return !endpoints.text("subsets.addresses.targetRef.kind").isEmpty()
         || !endpoints.text("subsets.notReadyAddresses.targetRef.kind").isEmpty();
+  }
+
+  /** Autoscalers and cloud controllers delete only nodes that have one of these taints. */
+  private static boolean wasGivenUp(ObjectVersion node) {
+    String taints = "ToBeDeleted.*|karpenter.*|node\\.kubernetes\\.io/(unreachable|not-ready)";
+    return node.object().all("spec.taints.key").stream().anyMatch(key -> key.matches(taints));
   }
 
   private static boolean expires(ObjectVersion job) {
@@ -146,7 +152,9 @@ final class TypeRules {
   }
 
   static boolean isReclaimed(ObjectVersion volume) {
-    return volume.text("status.phase").equals("Released") && !isRetained(volume);
+    return volume.is("persistentvolumes")
+        && volume.text("status.phase").equals("Released")
+        && !isRetained(volume);
   }
 
   static boolean isRetained(ObjectVersion volume) {
@@ -162,7 +170,8 @@ final class TypeRules {
     String holder = volume.map(found -> found.text("spec.claimRef.uid")).orElse("gone");
     if (holder.equals(it.object().uid())) {
       boolean kept = cluster.isPlanned(volumeKey(it)) || isRetained(volume.orElseThrow());
-      return when(!kept, "its volume is not retained, so Kubernetes is reclaiming it");
+      return when(
+          !kept, "Kubernetes is reclaiming its PV; set that to Retain at once if it has data");
     }
     return when(!holder.isEmpty(), "its volume is gone, is being deleted or has another claim");
   }

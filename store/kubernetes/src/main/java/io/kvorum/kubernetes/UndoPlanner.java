@@ -122,7 +122,7 @@ public final class UndoPlanner {
     boolean mayBeDeleted = options.replace && !it.isContainer();
     if (live == null && !mayBeDeleted && options.deletedSince.test(it.key())) {
       add(Action.CONFLICT, it, "");
-    } else if (live == null && it.object().isDeleting()) {
+    } else if (live == null && it.object().isDeleting() && !TypeRules.isReclaimed(it)) {
       add(Action.UNSAFE, it, "its deletion began before the history that can be read");
     } else if (live == null) {
       plan(Action.CREATE, it);
@@ -200,8 +200,7 @@ public final class UndoPlanner {
     } else if (isHeldBack(it) && !it.isContainer()) {
       return Optional.of("it would get an empty PVC in place of one that cannot come back");
     } else if (writes.get(it.key()) == Action.CANCEL) {
-      boolean late = it.is("persistentvolumes") && TypeRules.isReclaimed(it);
-      return Optional.of("Kubernetes is reclaiming it").filter(_ -> late);
+      return Optional.of("Kubernetes is reclaiming it").filter(_ -> TypeRules.isReclaimed(it));
     }
     String advice = ", which no live object of its type has, so the API server may not read it";
     return cluster

@@ -22,6 +22,9 @@ final class EmptyStartGuard {
   /** At most so many entries of a directory are examined. */
   private static final int ENTRIES_MAX = 1_000;
 
+  private static final int PLACES_MAX = 50_000;
+  private static final String DEFAULT_PEER_URL = "http://localhost:2380";
+
   /** The second is where a conversion keeps etcd's files. */
   private static final List<String> DATABASES = List.of("member/snap/db", "member/etcd/snap/db");
 
@@ -41,11 +44,17 @@ final class EmptyStartGuard {
     Stream<Path> nested =
         Stream.concat(
             around.stream(), Stream.concat(withChildren(data), Stream.ofNullable(config.walDir())));
-    Stream<Path> nearby =
-        Stream.concat(
-                around.stream().skip(1).limit(2), Stream.of(Path.of("."), Path.of("/var/lib/etcd")))
-            .flatMap(EmptyStartGuard::withChildren);
     List<String> urls = config.cluster().advertisePeerUrls();
+    Stream<Path> roots = around.stream().limit(3);
+    // Unrelated members share the default URL, so only another one justifies a wider search.
+    if (!urls.contains(DEFAULT_PEER_URL)) {
+      roots =
+          roots.flatMap(root -> root.getParent() == null ? Stream.of(root) : withChildren(root));
+    }
+    Stream<Path> nearby =
+        Stream.concat(Stream.of(Path.of("."), Path.of("/var/lib/etcd")), roots)
+            .flatMap(EmptyStartGuard::withChildren)
+            .limit(PLACES_MAX);
     return Stream.concat(
             databases(nested),
             Stream.of(data.resolve("snap/db")).filter(EmptyStartGuard::holdsData))

@@ -127,6 +127,14 @@ final class Mirror {
       for (KeyValue pair : source.kv(kv -> kv.range(RangeRequest.newBuilder().setKey(destination.positionKey()).build())).getKvsList()) {
         checkNoLoop(pair);
       }
+      if (began && position.copying() && destination.clusterId() == position.source()) {
+        // A proxy with a namespace stores the position under another key, but at the same revision.
+        long written = destination.positionRevision();
+        RangeRequest request = RangeRequest.newBuilder().setKey(span.key()).setRangeEnd(span.end()).setMinModRevision(written).setMaxModRevision(written).setLimit(1).build();
+        for (KeyValue pair : source.kv(kv -> kv.range(request)).getKvsList()) {
+          checkNoLoop(pair);
+        }
+      }
     } catch (Remote.RefusedException refused) {
       if (!refused.is(EtcdError.PERMISSION_DENIED)) {
         throw refused;

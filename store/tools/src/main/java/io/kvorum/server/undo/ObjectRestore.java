@@ -124,11 +124,12 @@ final class ObjectRestore {
   /** Returns how to undo the run. */
   String reverse() {
     boolean simple =
-        plan.writes().stream()
+        plan.steps().stream()
             .allMatch(it -> it.action() == UndoPlan.Action.CREATE && !it.wanted().isStorage());
     return simple
         ? "To undo this run, delete the objects with kubectl."
-        : "Before you delete any of these objects again, set their PVs to Retain.";
+        : "To undo this run, delete only the objects marked create, and first set their PVs to"
+            + " Retain.";
   }
 
   private record SessionStore(Session session) implements ObjectWriter.Store {
