@@ -30,7 +30,7 @@ func estimates() map[string]int {
 		"soak": 280, "disasters": 145, "tenants": 500, "space": 510,
 		// Tools, Kubernetes and packaging.
 		"agent": 70, "backups": 360, "object-storage": 120, "backup-timer": 70, "debian-etcd": 120, "console": 150, "manual": 110, "site": 60,
-		"real-node": 300, "k8s-undo": 330, "flood": 70, "native-analysis": 470, "native-planted": 55, "release": 290, "image-archives": 55, "docker": 580,
+		"real-node": 300, "k8s-undo": 800, "k8s-undo-others": 550, "flood": 70, "native-analysis": 470, "native-planted": 55, "release": 290, "image-archives": 55, "docker": 580,
 	}
 	for _, release := range releases() {
 		seconds["build-"+release], seconds["upgrade-from-"+release] = 90, 90

@@ -62,7 +62,7 @@ func furtherRows() []row {
 		{"e2e/compatibility/startup/", "startup-all"},
 		{"e2e/harness/peers/", "etcd-tests"},
 		{"e2e/kubernetes/k8s/", "apiserver flood k8s-undo"},
-		{"e2e/kubernetes/undo/", "k8s-undo"},
+		{"e2e/kubernetes/undo/", "k8s-undo k8s-undo-others"},
 		{"e2e/release/", "release image-archives backup-timer debian-etcd"},
 		{"e2e/reliability/disasters/", "disasters"},
 		{"e2e/reliability/faults/", "faults"},
@@ -103,6 +103,7 @@ func furtherRows() []row {
 		{"release/debian/ docs/debian.md", "debian-etcd"},
 		{"release/ charts/ */src/main/dist/", "release"},
 		{"Dockerfile compose.yaml .dockerignore .gitattributes mvnw .mvn/ images/ release/oci.py docs/docker.md", "image-archives docker"},
+		{"store/tools/src/main/*/undo/ store/kubernetes/", "k8s-undo-others"},
 		{operatorCode, "apiserver"},
 		{operatorCode + "images/ e2e/kubernetes/k8s/ e2e/kubernetes/operator/", "scenarios"},
 	}

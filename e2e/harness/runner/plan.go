@@ -76,8 +76,9 @@ func newPlan(s settings) plan {
 			scenarios(s, "real-node", "essentials"),
 			{name: "chart", run: `HELM=${K8S_BIN:-$PWD/kubernetes/k8s/bin}/helm ../charts/check.sh`, needs: []string{"kubernetes-programs"}, cores: 0.2},
 		}},
-		{"k8s-undo", kubernetes, "undo brings back a deleted namespace with its application and volume, also with encryption at rest and after a kill", []step{
-			{name: "k8s-undo", run: goTest + `./kubernetes/undo -server "$SERVER" -logs "$WORK"`, needs: builtWithPlane, requires: nodePrograms, cores: 1, jvm: recorded},
+		{"k8s-undo", kubernetes, "deleted and undo bring back whole accidents with their pods and volumes, also with encryption at rest, from backups and after a kill", []step{
+			{name: "k8s-undo", run: goTest + `./kubernetes/undo -run TestAccidents -server "$SERVER" -logs "$WORK"`, needs: builtWithPlane, requires: nodePrograms, cores: 1, jvm: recorded},
+			{name: "k8s-undo-others", run: goTest + `./kubernetes/undo -skip TestAccidents -server "$SERVER" -logs "$WORK"`, needs: builtWithPlane, requires: nodePrograms, cores: 1, jvm: recorded},
 		}},
 		{"pod-dns", kubernetes, "a pod resolves names through its agent", []step{
 			{name: "pod-dns", run: `compatibility/apps/run.sh pod-dns "$SERVER"`, needs: builtWithGo, requires: []requirement{root, curl, gcc, haproxy, ip, musl, nginx, venv}, cores: 1, jvm: recorded},
@@ -280,7 +281,7 @@ func onlyLong(s settings, always []step, more ...step) []step {
 	return always
 }
 
-const rootOnlyTests = `\.(BackupByHandTest|FolderStoreTest|FullDestinationTest|FullDiskTest|SavedStateTest)$`
+const rootOnlyTests = `\.(BackupByHandTest|FolderStoreTest|FullDestinationTest|FullDiskTest|SavedStateTest|UndoCommandTest)$`
 
 func skipsOnThisMachine() string { return expectedSkips(os.Geteuid() == 0, runtime.GOARCH) }
 

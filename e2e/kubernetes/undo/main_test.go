@@ -1,4 +1,4 @@
-// Package undo deletes a namespace of a real Kubernetes whose store is Kvorum, and brings it back with `kvorum undo --kubernetes`.
+// Package undo replays accidents on a real Kubernetes whose store is Kvorum, and recovers with `kvorum deleted` and `kvorum undo --kubernetes`.
 // It needs root, and the programs of ../k8s/build.sh in K8S_BIN.
 package undo
 
@@ -18,6 +18,9 @@ import (
 var (
 	server = flag.String("server", "", "the absolute path of the program kvorum")
 	logs   = flag.String("logs", "", "the directory that keeps the logs and data of a failed test; default: the temporary directory")
+	later  = flag.Duration("later", 5*time.Minute, "how long after the last accident the cluster is compared again")
+	seed   = flag.Uint64("seed", 0, "the seed of the graphs of owners; default: a random one")
+	rounds = flag.Int("rounds", 3, "how many graphs of owners are drawn")
 )
 
 // limit bounds each command and each wait.

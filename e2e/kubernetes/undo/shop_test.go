@@ -9,7 +9,6 @@ import (
 	"time"
 
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"kvorum.io/e2e/harness/local"
 	"kvorum.io/e2e/harness/suite"
@@ -78,12 +77,7 @@ func (s *shop) objects(t *testing.T) map[string]string {
 		list, err := s.resource(resource).List(suite.Within(limit), meta.ListOptions{FieldSelector: selector + s.namespace})
 		must(t, err)
 		for _, object := range list.Items {
-			object.SetResourceVersion("")
-			object.SetManagedFields(nil)
-			unstructured.RemoveNestedField(object.Object, "status")
-			text, err := object.MarshalJSON()
-			must(t, err)
-			found[resource+"/"+object.GetName()] = string(text)
+			found[resource+"/"+object.GetName()] = content(&object)
 		}
 	}
 	return found

@@ -2,29 +2,25 @@ package undo
 
 import (
 	"bytes"
-	"errors"
 	"maps"
-	"regexp"
 	"slices"
-	"strings"
 	"testing"
-	"time"
 
 	"kvorum.io/e2e/harness/suite"
 )
 
 func TestADeletedNamespaceComesBack(t *testing.T) {
-	p := startPlane(t, 3, nothing)
+	p := startPlane(t, layout{members: 3, nodes: 1})
 	t.Run("InOneRun", func(t *testing.T) { deleteAndBringBack(t, p, "shop", undoInOneRun) })
 	t.Run("AfterAKill", func(t *testing.T) { deleteAndBringBack(t, p, "kiosk", undoWithAKill) })
 }
 
 func TestADeletedNamespaceComesBackWithEncryptedSecrets(t *testing.T) {
-	deleteAndBringBack(t, startPlane(t, 1, secrets), "shop", undoInOneRun)
+	deleteAndBringBack(t, startPlane(t, layout{members: 1, nodes: 1, encrypted: secrets}), "shop", undoInOneRun)
 }
 
 func TestADeletedNamespaceComesBackAfterAKillWithEverythingEncrypted(t *testing.T) {
-	deleteAndBringBack(t, startPlane(t, 1, everything), "shop", undoWithAKill)
+	deleteAndBringBack(t, startPlane(t, layout{members: 1, nodes: 1, encrypted: everything}), "shop", undoWithAKill)
 }
 
 // An undo runs a preview and the command that it prints, and returns the keys that the preview has promised.
@@ -40,16 +36,14 @@ func deleteAndBringBack(t *testing.T, p *plane, namespace string, bringBack undo
 	other := newNeighbour(t, p, namespace+"-staging")
 
 	// The application is in a delta. Its last change and its deletion are only in the members' WAL.
-	const files = " --encryption-key-file backup.key --scratch ."
-	backUp := "exec kvorum backup run --keep-for 7d --destination $PWD/backups --endpoints " + p.endpoints() + files
-	p.run(t, backUp)
+	p.backUp(t)
 	s := deployShop(t, p, namespace)
-	p.run(t, backUp)
+	p.backUp(t)
 	s.kubectl(t, "annotate serviceaccount default changed=after-the-backup")
 	checkEncryption(t, s)
 	before := s.objects(t)
 	volume := "pv/" + s.kubectl(t, "get pvc data-db-0 -o jsonpath={.spec.volumeName}")
-	preview := "kvorum undo --kubernetes namespace/" + namespace + " --from-backup $PWD/backups" + files
+	preview := "kvorum undo --kubernetes namespace/" + namespace + " --from-backup $PWD/backups" + backupFlags
 
 	s.kubectl(t, "delete namespace "+namespace)
 	s.kubectl(t, "wait --timeout=-1s --for=jsonpath={.status.phase}=Released "+volume)
@@ -88,14 +82,14 @@ func deleteAndBringBack(t *testing.T, p *plane, namespace string, bringBack undo
 func undoInOneRun(t *testing.T, s *shop, preview string) []string {
 	defer s.postponeCompactions(t)()
 	printed, keys := runPreview(t, s, preview+" --endpoints "+s.endpoints())
-	paste(t, s, printed)
+	s.apply(t, printed, success)
 	return keys
 }
 
 // undoWithAKill kills the command halfway, and again when it has written the Deployment. The last attempt starts after the controllers have
 // acted on that Deployment, and the API server has compacted the revision of the preview.
 func undoWithAKill(t *testing.T, s *shop, preview string) []string {
-	proxy := startProxy(t, s.members.Members[0])
+	proxy := startProxy(t, s.cluster.Members[0])
 	resumeCompactions := s.postponeCompactions(t)
 	printed, keys := runPreview(t, s, preview+" --endpoints "+proxy.address)
 	for _, last := range []string{"services/specs/db", "deployments/web"} {
@@ -109,37 +103,18 @@ func undoWithAKill(t *testing.T, s *shop, preview string) []string {
 	resumeCompactions()
 	s.kubectl(t, "wait --timeout=-1s --for=create pod -l app=web")
 	s.awaitTwoCompactions(t)
-	paste(t, s, printed)
+	s.apply(t, printed, success)
 	return keys
 }
 
-func paste(t *testing.T, s *shop, command string) string {
-	began := time.Now()
-	out, err := suite.Output(s.command(limit, "exec "+command))
-	t.Logf("$ %s\n%s(%v)", command, out, time.Since(began).Round(time.Second))
-	if err != nil {
-		// The later checks show what that means for the application.
-		t.Error("the command has failed:", errors.Unwrap(err))
-	}
-	if strings.Contains(out, "secret-of-") {
-		t.Error("the command has printed the value of a Secret")
-	}
-	return out
-}
-
-func runPreview(t *testing.T, s *shop, preview string) (printed string, keys []string) {
-	out := paste(t, s, preview)
-	for _, line := range regexp.MustCompile(`(?m)^create (\S+)`).FindAllStringSubmatch(out, -1) {
-		keys = append(keys, line[1])
-	}
-	commands := regexp.MustCompile(`(?m)^  kvorum undo .*`).FindAllString(out, -1)
-	if len(commands) != 1 {
-		t.Fatalf("the preview has printed %d commands", len(commands))
-	}
+// runPreview also takes the steps that the preview asks for, and returns the command that applies it.
+func runPreview(t *testing.T, s *shop, command string) (apply string, keys []string) {
+	preview := s.paste(t, command, success)
+	keys = preview.keys("create")
 	if written := createRevisions(t, s, keys); len(written) > 0 {
 		t.Fatalf("the preview has written %v", written)
 	}
-	return commands[0], keys
+	return s.prepareApply(t, preview), keys
 }
 
 // createRevisions omits the keys that do not exist.
@@ -159,12 +134,18 @@ func checkRevisions(t *testing.T, s *shop, keys []string) {
 	if distinct := slices.Compact(slices.Sorted(maps.Values(revisions))); len(distinct) != len(keys) {
 		t.Errorf("each of the %d objects must exist and have its own revision: %v", len(keys), revisions)
 	}
-	for dependent, needed := range map[string]string{
-		"secrets/payments":  "shop.example.com/accounts/payments",
+	order := map[string]string{
 		"secrets/web-token": "serviceaccounts/web",
 		"deployments/web":   "secrets/password",
 		"statefulsets/db":   "persistentvolumeclaims/data-db-0",
-	} {
+	}
+	// An owner must find its Secret, but the reference in an encrypted one cannot be added later.
+	if owner, owned := "shop.example.com/accounts/payments", "secrets/payments"; s.encrypted == nothing {
+		order[owner] = owned
+	} else {
+		order[owned] = owner
+	}
+	for dependent, needed := range order {
 		if first := revisions[s.key(needed)]; first == 0 || first >= revisions[s.key(dependent)] {
 			t.Errorf("%s has not come back after %s", dependent, needed)
 		}
