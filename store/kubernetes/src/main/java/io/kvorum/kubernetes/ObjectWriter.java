@@ -128,6 +128,8 @@ public final class ObjectWriter {
     }
     ByteString value = prepared(it, hideOwners).pair().getValue();
     long replaced = step.live().map(live -> live.pair().getCreateRevision()).orElse(0L);
+    // Its controller would make another default ServiceAccount between a deletion and a creation.
+    boolean inPlace = TypeRules.of(it).stage() == TypeRules.Stage.DEFAULT_ACCOUNT;
     for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       TxnRequest.Builder txn = TxnRequest.newBuilder();
       for (ByteString key : it.name().requiredKeys(it.registry())) {
@@ -136,13 +138,14 @@ public final class ObjectWriter {
         }
         txn.addCompareBuilder().setKey(key).setResult(Compare.CompareResult.GREATER).setVersion(0);
       }
-      if (step.action() == Action.REPLACE) {
+      if (step.action() == Action.REPLACE && !inPlace) {
         deleteReplacement(step);
       }
       ObjectVersion now = read(it, it.key()).orElse(null);
-      if (now != null && now.pair().getCreateRevision() == replaced) {
+      boolean replacement = now != null && now.pair().getCreateRevision() == replaced;
+      if (replacement && !inPlace) {
         continue;
-      } else if (now != null) {
+      } else if (now != null && !replacement) {
         // The response to an earlier attempt may have been lost.
         boolean same =
             it.object().isReadable()
@@ -151,7 +154,7 @@ public final class ObjectWriter {
         return same || fail(step, Action.CONFLICT, "");
       }
       txn.addSuccessBuilder().getRequestPutBuilder().setKey(it.key()).setValue(value);
-      if (commit(txn, it.key(), 0)) {
+      if (commit(txn, it.key(), replacement ? now.pair().getModRevision() : 0)) {
         return true;
       }
     }

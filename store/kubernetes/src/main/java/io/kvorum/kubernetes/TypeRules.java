@@ -71,8 +71,8 @@ final class TypeRules {
       case "resourceslices", "csistoragecapacities" -> REMADE;
       case "resourceclaims" -> it.text("status.reservedFor.uid").isEmpty() ? plain(it) : REMADE;
       case "endpointslices" -> it.isControlled() ? REMADE : plain(it);
-      // Other pods may have these addresses by now.
-      case "endpoints" -> listsPods(it) ? REMADE : plain(it);
+      // Other pods may have these addresses by now. The list is empty if the pods went first.
+      case "endpoints" -> listsPods(it) || listsNothing(it) ? REMADE : plain(it);
       case "pods" -> it.isControlled() ? REMADE : new Rule(Stage.POD, false);
       case "namespaces", "customresourcedefinitions" -> new Rule(Stage.CONTAINER, false);
       case "persistentvolumes" -> new Rule(Stage.VOLUME, false, TypeRules::volume);
@@ -119,6 +119,12 @@ final class TypeRules {
   private static boolean wasGivenUp(ObjectVersion node) {
     String taints = "ToBeDeleted.*|karpenter.*|node\\.kubernetes\\.io/(unreachable|not-ready)";
     return node.object().all("spec.taints.key").stream().anyMatch(key -> key.matches(taints));
+  }
+
+  private static boolean listsNothing(ObjectVersion endpoints) {
+    return endpoints.object().isReadable()
+        && endpoints.text("subsets.addresses.ip").isEmpty()
+        && endpoints.text("subsets.notReadyAddresses.ip").isEmpty();
   }
 
   private static boolean expires(ObjectVersion job) {
