@@ -117,6 +117,11 @@ final class PlannedCluster {
         .or(() -> live(key).filter(it -> !it.object().isDeleting()));
   }
 
+  /** Whether the object was deleted or is live, also if it cannot come back. */
+  boolean knows(String name, ByteString key) {
+    return keysByName.getOrDefault(name, Set.of()).contains(key);
+  }
+
   boolean isPlanned(ByteString key) {
     return planned.containsKey(key);
   }

@@ -190,11 +190,14 @@ final class TypeRules {
   private static Optional<String> statefulSet(ObjectVersion it, PlannedCluster cluster) {
     int first = Integer.parseInt("0" + it.text("spec.ordinals.start"));
     int pods = Integer.parseInt("0" + it.text("status.replicas"));
+    // The deletion of a namespace takes the pods first, so the status may count too few.
+    int wanted = Math.max(pods, Integer.parseInt("0" + it.text("spec.replicas")));
     for (String template : it.object().all("spec.volumeClaimTemplates.metadata.name")) {
-      for (int pod = first; pod < first + pods; pod++) {
+      for (int pod = first; pod < first + wanted; pod++) {
         String claim = template + "-" + it.name().name() + "-" + pod;
         String path = "persistentvolumeclaims/" + it.name().namespace() + "/" + claim;
-        if (cluster.get(it.key(path)).isEmpty()) {
+        boolean had = pod < first + pods || cluster.knows(claim, it.key(path));
+        if (had && cluster.get(it.key(path)).isEmpty()) {
           return Optional.of("it would get an empty PVC " + claim + "; provide that PVC first");
         }
       }
