@@ -65,11 +65,11 @@ func chosenIncarnation(t *testing.T, p *plane) {
 	p.delete(t, replacement, background)
 
 	command := p.undoOf("configmap/" + namespace + "/settings")
-	listed := p.paste(t, command, success).all
-	if !strings.Contains(listed, string(original.GetUID())) || !strings.Contains(listed, string(replacement.GetUID())) {
-		t.Errorf("the preview must list %s and %s", original.GetUID(), replacement.GetUID())
+	advised := p.paste(t, command, success).matches(string(original.GetUID()) + `.* preview with (--rev=\d+)`)
+	if len(advised) != 1 {
+		t.Fatalf("the preview must say once how to choose %s", original.GetUID())
 	}
-	p.follow(t, p.paste(t, command+" --uid "+string(original.GetUID()), success))
+	p.follow(t, p.paste(t, command+" "+advised[0], success))
 	if back := p.current(t, original); back == nil || content(back) != content(original) {
 		t.Errorf("the ConfigMap has come back as %v", back)
 	}
