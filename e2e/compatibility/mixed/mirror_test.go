@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand"
+	"os/exec"
 	"sort"
 	"strings"
 	"testing"
@@ -167,5 +168,26 @@ func TestExactMirrorExplainsThatItCannotFollowAForcedPromotion(t *testing.T) {
 	cmd, log := mirror(t, standby, old, "--until-caught-up")
 	if err := cmd.Run(); err == nil || !strings.Contains(log.Log(), "promoted with --force") || !strings.Contains(log.Log(), "restore the destination") {
 		t.Fatalf("%v: %s", err, log.Tail())
+	}
+}
+
+func TestMirrorThroughANamespaceProxyCopiesNothingIntoItsSource(t *testing.T) {
+	m := runningEtcd(t, newCluster(t, 1))
+	port, err := local.FreePort()
+	must(t, err)
+	address := fmt.Sprintf("127.0.0.1:%d", port)
+	proxy := exec.CommandContext(t.Context(), etcd(), "grpc-proxy", "start", "--endpoints", m.Client, "--listen-addr", address,
+		"--namespace", "copy/", "--data-dir", t.TempDir())
+	must(t, proxy.Start())
+	t.Cleanup(func() { _ = proxy.Wait() })
+	run(t, "curl", "-s", "--retry", "60", "--retry-delay", "1", "--retry-connrefused", "http://"+address+"/health")
+
+	out, err := exec.CommandContext(t.Context(), *server, "mirror", "--until-caught-up", "--source", m.Client, "--destination", "http://"+address).CombinedOutput()
+
+	if err == nil || !strings.Contains(string(out), "would feed its own source") {
+		t.Fatalf("the mirror was not refused: %v\n%s", err, out)
+	}
+	if keys := strings.TrimSpace(etcdctl(t, m, "get", "", "--prefix", "--keys-only")); keys != "key" {
+		t.Fatalf("the source has these keys:\n%s", keys)
 	}
 }
