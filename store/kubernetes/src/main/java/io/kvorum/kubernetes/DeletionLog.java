@@ -22,9 +22,10 @@ import java.util.stream.Stream;
 /**
  * Finds the deletions in the history of an API server, and sorts them into accidents. Pure.
  *
- * <p>A deletion follows from that of the object's owner, namespace, CRD or claim. Otherwise it is a
- * root, which somebody has asked for. Roots in quick succession form a group, with all that follows
- * from them. A routine root is left out with its followers.
+ * <p>A deletion follows from that of the object's owner, namespace or CRD, and the reclaiming of a
+ * volume from that of its claim. Otherwise it is a root, which somebody has asked for. Roots in
+ * quick succession form a group, with all that follows from them. A routine root is left out with
+ * its followers.
  */
 public final class DeletionLog {
   private static final long GAP_MILLIS = 5_000;
@@ -140,7 +141,9 @@ public final class DeletionLog {
         Stream.of(
                 it.object().owners().stream().map(owner -> rootsByUid.get(owner.uid())),
                 it.containers().stream().map(pendingRoots::get),
-                Stream.of(rootsByUid.get(it.text("spec.claimRef.uid"))))
+                Stream.of(it)
+                    .filter(TypeRules::isReclaimed)
+                    .map(volume -> rootsByUid.get(volume.text("spec.claimRef.uid"))))
             .flatMap(roots -> roots);
     long own = TypeRules.of(it).routine() || it.belongsToPod() ? ROUTINE : mark.revision;
     long root = causes.filter(Objects::nonNull).max(Long::compare).orElse(own);

@@ -18,8 +18,10 @@ final class CopyJobs {
   private static final Pattern PATH = Pattern.compile("(?<![\\w/])/[\\w./@+-]+");
   private static final Pattern COPIES =
       Pattern.compile(
-          "\\b(s?cp|rsync|tar|dd|g?zip|restic|borg|rclone|sync|bbolt|etcd[cu]tl (backup|snapshot"
-              + " status))\\s");
+          "\\b(s?cp|rsync|tar|dd|g?zip|restic|borg|rclone|sync|bbolt|snapshot status)\\s");
+
+  /** This command always reads a data directory, so the path does not matter. */
+  private static final Pattern BACKUP = Pattern.compile("etcd[cu]tl\\s(.*\\s)?backup\\s+--");
 
   final Set<Path> found = new TreeSet<>();
   final Set<Path> unreadable = new TreeSet<>();
@@ -39,7 +41,8 @@ final class CopyJobs {
         String text = Files.readString(place, ISO_8859_1).replaceAll("(?m)^\\h*#.*", "");
         if (text.indexOf('\0') >= 0) {
           return;
-        } else if (data.matcher(text).find() && COPIES.matcher(text).find()) {
+        } else if ((data.matcher(text).find() && COPIES.matcher(text).find())
+            || BACKUP.matcher(text.replace("\\\n", " ")).find()) {
           found.add(place.toRealPath());
         }
         for (MatchResult named : PATH.matcher(text).results().toList()) {

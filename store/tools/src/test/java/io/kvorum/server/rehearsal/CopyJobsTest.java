@@ -22,6 +22,7 @@ final class CopyJobsTest {
     write("jobs/backup.service", "[Service]\nExecStart=/bin/sh " + script + "\n");
     Path crontab = write("jobs/crontabs/root", "@daily cp /data/member/snap/db /backup\n");
     Path dropIn = write("jobs/a.service.d/b.conf", "ExecStop=/bin/tar cf /b.tar /var/lib/etcd\n");
+    Path old = write("jobs/old", "etcdctl --debug \\\n backup --data-dir $1\n");
     write("jobs/commented", "# @daily cp -r /srv/store /backup\n");
     write("jobs/snapshot", "@daily etcdctl snapshot save /b.db && gzip /b.db\n");
     write("jobs/neighbour", "@daily cp -r /srv/store-backups /var/lib/etcd-backups\n");
@@ -33,7 +34,7 @@ final class CopyJobsTest {
     jobs.search(root.resolve("jobs"), 0);
     jobs.search(root.resolve("missing"), 0);
 
-    assertThat(jobs.found).containsExactlyInAnyOrder(script, crontab, dropIn);
+    assertThat(jobs.found).containsExactlyInAnyOrder(script, crontab, dropIn, old);
     assertThat(jobs.unreadable).isEmpty();
   }
 }
