@@ -96,6 +96,21 @@ class OwnSourceTest {
   }
 
   @Test
+  void aMirrorFromAStandbyThatIsCutOffIsRefused() throws Exception {
+    Path data = temp.resolve("standby");
+    try (LoneMember standby = LoneMember.starting(data, "--standby-of=" + first.url)) {
+      Await.until("the standby serves", () -> run(standby.url, "get", "a/1").exitCode() == 0);
+    }
+    run(first.url, "del", "a/1").output();
+    try (LoneMember standby = LoneMember.starting(data, "--standby-of=" + LoneMember.freeUrl())) {
+      Await.until("the standby serves", () -> run(standby.url, "get", "a/1").exitCode() == 0);
+
+      assertThat(mirror(standby.url, first.url, "--prefix=a/").error(1)).contains(REFUSAL);
+    }
+    assertThat(run(first.url, "get", "a/1").output()).isEmpty();
+  }
+
+  @Test
   void aClusterDoesNotBecomeItsOwnStandby() throws Exception {
     String url = LoneMember.freeUrl();
     String peerUrl = LoneMember.freeUrl();

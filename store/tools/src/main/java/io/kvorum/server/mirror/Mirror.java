@@ -96,6 +96,9 @@ final class Mirror {
   long run(long from) throws IOException, InterruptedException, GapException {
     destination.load();
     RangeResponse look = look();
+    if (destination.clusterId() != 0 && source.followedCluster() == destination.clusterId()) {
+      throw new GapException("the mirror would feed its own source, which is a standby of a cluster with the destination's id; correct the endpoints, or promote the standby first");
+    }
     sourceRevision = look.getHeader().getRevision();
     target = untilCaughtUp ? sourceRevision : Long.MAX_VALUE;
     position = destination.position();

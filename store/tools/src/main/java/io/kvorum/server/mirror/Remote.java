@@ -17,6 +17,9 @@ import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.protocol.etcdserverpb.WatchGrpc;
+import io.kvorum.protocol.v1.StandbyGrpc;
+import io.kvorum.protocol.v1.StandbyStatus;
+import io.kvorum.protocol.v1.StandbyStatusRequest;
 import io.kvorum.server.tls.ClientChannels;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -78,6 +81,17 @@ final class Remote implements AutoCloseable {
   /** Hashes, which may take long. */
   <T> T maintenance(Function<MaintenanceGrpc.MaintenanceBlockingStub, T> call) throws IOException, InterruptedException {
     return answered(on -> call.apply(MaintenanceGrpc.newBlockingStub(on).withDeadlineAfter(1, TimeUnit.HOURS)));
+  }
+
+  /** Returns the id of the cluster whose standby this is, or 0. */
+  long followedCluster() throws IOException, InterruptedException {
+    try {
+      var status = answered(on -> StandbyGrpc.newBlockingStub(on).withDeadlineAfter(timeout).status(StandbyStatusRequest.getDefaultInstance())).getStatus();
+      return status.getState() == StandbyStatus.State.NONE || status.getState() == StandbyStatus.State.PROMOTED ? 0 : status.getSourceClusterId();
+    } catch (RefusedException unknown) {
+      // etcd and proxies lack the service, and it needs a role. The position key still reveals a standby that follows.
+      return 0;
+    }
   }
 
   /** Streams; the caller tells {@link #failed} when one breaks. */

@@ -42,6 +42,7 @@ import java.nio.file.attribute.UserPrincipal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.atomic.AtomicLong;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -273,13 +274,19 @@ public final class RehearseCommand extends ClientCommand {
       } else {
         report("ok", "auth", enabled ? "on; the users and roles are kept" : "off");
       }
+      // etcd may compact while a large snapshot is converted, so its hash comes first.
+      int theirs = etcdHash(etcd, snapshot);
       long began = System.nanoTime();
       Path store = Files.createDirectory(work.directory().resolve("store"));
       EtcdImport.Result ours =
           new EtcdImport(shell.err(), System::nanoTime, new EtcdImport.Options(true, 0))
               .run(snapshot.file(), MachineState.getDefaultInstance(), store);
       double seconds = (System.nanoTime() - began) / 1e9;
-      compare(etcd, ours);
+      require(
+          theirs == ours.hash(),
+          "the converted snapshot has another hash than etcd at revision "
+              + ours.revision()
+              + "; do not migrate, and compare etcd's members with etcdctl endpoint hashkv");
       return String.format(
           Locale.ROOT,
           "took %.1f s, and has etcd's hash %s at revision %d",
@@ -289,11 +296,14 @@ public final class RehearseCommand extends ClientCommand {
     }
   }
 
-  private static void compare(RemoteCluster etcd, EtcdImport.Result ours) throws IOException {
+  private static int etcdHash(RemoteCluster etcd, SnapshotReader snapshot) throws IOException {
+    AtomicLong newest = new AtomicLong(Math.max(1, snapshot.compactRevision()));
+    snapshot.forEachRow(row -> newest.accumulateAndGet(row.getPair().getModRevision(), Math::max));
+    long revision = newest.get();
     String again =
         "etcd has compacted its history, so the hashes cannot be compared; run this again";
     // Some versions hash the compacted revision itself only if it is asked for as the newest.
-    long asked = ours.revision() == ours.compactRevision() ? 0 : ours.revision();
+    long asked = revision == snapshot.compactRevision() ? 0 : revision;
     HashKVResponse theirs;
     try {
       theirs = etcd.hash(asked);
@@ -301,13 +311,10 @@ public final class RehearseCommand extends ClientCommand {
       require(!EtcdError.COMPACTED.is(failed.getStatus()), again);
       throw failed;
     }
-    require(asked > 0 || theirs.getHeader().getRevision() == ours.revision(), again);
-    require(Math.max(0, theirs.getCompactRevision()) == Math.max(0, ours.compactRevision()), again);
+    require(asked > 0 || theirs.getHeader().getRevision() == revision, again);
     require(
-        theirs.getHash() == ours.hash(),
-        "the converted snapshot has another hash than etcd at revision "
-            + ours.revision()
-            + "; do not migrate, and compare etcd's members with etcdctl endpoint hashkv");
+        Math.max(0, theirs.getCompactRevision()) == Math.max(0, snapshot.compactRevision()), again);
+    return theirs.getHash();
   }
 
   private static void require(boolean condition, String problem) throws IOException {
