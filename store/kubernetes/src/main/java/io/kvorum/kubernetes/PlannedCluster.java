@@ -34,14 +34,15 @@ final class PlannedCluster {
   PlannedCluster(
       ByteString registry, Map<ByteString, ObjectVersion> wanted, KeyStream present, long bytesMax)
       throws IOException, InterruptedException {
-    Set<String> ownerNames = new HashSet<>();
+    Set<String> names = new HashSet<>();
     Set<ByteString> needed = new HashSet<>(wanted.keySet());
     long bytes = 0;
     for (ObjectVersion it : wanted.values()) {
       index(it);
       needed.addAll(it.containers());
       encodings.put(typeOf(it), new HashSet<>());
-      it.object().owners().forEach(owner -> ownerNames.add(owner.name()));
+      it.object().owners().forEach(owner -> names.add(owner.name()));
+      names.addAll(it.object().all(TypeRules.PARAMETERS));
     }
     Map<String, List<StoredObject.Owner>> owners = new HashMap<>();
     for (KeyValue pair; (pair = present.next()) != null; ) {
@@ -49,7 +50,7 @@ final class PlannedCluster {
       if (needed.contains(it.key())
           || it.is("services")
           || it.isStorage()
-          || ownerNames.contains(it.name().name())) {
+          || names.contains(it.name().name())) {
         live.put(it.key(), it);
         index(it);
         bytes += pair.getSerializedSize();
@@ -135,7 +136,7 @@ final class PlannedCluster {
     return found;
   }
 
-  private Stream<ObjectVersion> named(String name) {
+  Stream<ObjectVersion> named(String name) {
     return keysByName.getOrDefault(name, Set.of()).stream().flatMap(key -> get(key).stream());
   }
 

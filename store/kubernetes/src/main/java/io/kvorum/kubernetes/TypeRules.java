@@ -9,6 +9,7 @@ import java.util.function.BiFunction;
 
 /** The table of what Kubernetes does when an object of each type appears. Pure. */
 final class TypeRules {
+  static final String PARAMETERS = "spec.paramRef.name";
   static final String RECLAIM_POLICY = "spec.persistentVolumeReclaimPolicy";
 
   /** The order of restoring. Controllers act on each object at once. */
@@ -99,9 +100,8 @@ final class TypeRules {
           it.is("apiservices") && it.object().isReadable() && backends(it).isEmpty()
               ? REMADE
               : new Rule(Stage.API_EXTENSION, false, TypeRules::extension);
-      // A binding without its parameters denies requests.
       case "validatingadmissionpolicybindings", "mutatingadmissionpolicybindings" ->
-          new Rule(Stage.API_EXTENSION, false);
+          new Rule(Stage.API_EXTENSION, false, TypeRules::binding);
       default -> plain(it);
     };
   }
@@ -230,6 +230,20 @@ final class TypeRules {
     }
     return when(
         !cluster.hasServices(backends(it)), "its Service is gone, so it would stop other requests");
+  }
+
+  /** A binding without its parameters denies requests. A selector's matches are not searched. */
+  private static Optional<String> binding(ObjectVersion it, PlannedCluster cluster) {
+    String namespace = it.text("spec.paramRef.namespace");
+    boolean found =
+        cluster
+            .named(it.text(PARAMETERS))
+            .filter(other -> !other.name().resource().contains("admissionpolic"))
+            .anyMatch(other -> namespace.isEmpty() || other.name().namespace().equals(namespace));
+    boolean denies = it.text("spec.paramRef.parameterNotFoundAction").equals("Deny");
+    return when(
+        !it.object().isReadable() || (denies && !found),
+        "its parameters were not found, so it could deny requests; check them, and use kubectl");
   }
 
   /** Returns the Services without which this object makes requests fail. */

@@ -385,6 +385,21 @@ class UndoAccidentsTest {
   }
 
   @Test
+  void aPolicyBindingComesBackOnlyWithItsParameters() throws Exception {
+    String spec =
+        ",'spec':{'paramRef':{'namespace':'shop','name':'%s','parameterNotFoundAction':'Deny'}}";
+    put("configmaps/shop/there", "", "");
+    put("validatingadmissionpolicybindings/a", "", spec.formatted("there"));
+    put("validatingadmissionpolicybindings/b", "", spec.formatted("gone"));
+    delete("validatingadmissionpolicybindings/");
+
+    world.runPrinted(world.run("deleted").output().stripTrailing() + " --apply").error(3);
+
+    assertThat(world.values("/registry/validating", 0))
+        .containsOnlyKeys("/registry/validatingadmissionpolicybindings/a");
+  }
+
+  @Test
   void theOnlyCrdComesBackButNoObjectThatItCannotConvert() throws Exception {
     String service = "{'webhookClientConfig':{'service':{'namespace':'shop','name':'hook'}}}";
     put(CRD, "", ",'spec':{'versions':[{'name':'v1'},{'name':'v2'}],'conversion':" + service + "}");
