@@ -21,6 +21,9 @@ final class PlannedCluster {
   /** The objects that the undo will write. */
   final Map<ByteString, ObjectVersion> planned = new LinkedHashMap<>();
 
+  /** The objects that cannot come back. Another object may have such a key. */
+  final Set<ByteString> unsafe = new HashSet<>();
+
   private final Map<ByteString, ObjectVersion> live = new HashMap<>();
   private final Map<String, Set<ByteString>> keysByName = new HashMap<>();
   private final Map<String, ByteString> addresses = new HashMap<>();

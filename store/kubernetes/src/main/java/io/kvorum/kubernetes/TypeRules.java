@@ -197,7 +197,7 @@ final class TypeRules {
         String claim = template + "-" + it.name().name() + "-" + pod;
         String path = "persistentvolumeclaims/" + it.name().namespace() + "/" + claim;
         boolean had = pod < first + pods || cluster.knows(claim, it.key(path));
-        if (had && cluster.get(it.key(path)).isEmpty()) {
+        if ((had && cluster.get(it.key(path)).isEmpty()) || cluster.unsafe.contains(it.key(path))) {
           return Optional.of("it would get an empty PVC " + claim + "; provide that PVC first");
         }
       }

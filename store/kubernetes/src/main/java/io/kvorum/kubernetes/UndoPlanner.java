@@ -182,9 +182,6 @@ public final class UndoPlanner {
     if (danger.isPresent()) {
       cluster.planned.remove(it.key());
       add(Action.UNSAFE, it, danger.get());
-      if (it.is("persistentvolumeclaims") || it.is("statefulsets") || isHeldBack(it)) {
-        owners.forEach(owner -> heldBack.add(owner.object().uid()));
-      }
     }
   }
 
@@ -275,6 +272,12 @@ public final class UndoPlanner {
   }
 
   private void add(Action action, ObjectVersion it, String reason) {
+    if (action == Action.UNSAFE) {
+      cluster.unsafe.add(it.key());
+      if (it.is("persistentvolumeclaims") || it.is("statefulsets") || isHeldBack(it)) {
+        it.object().owners().forEach(owner -> heldBack.add(owner.uid()));
+      }
+    }
     steps.add(new Step(action, it, cluster.live(it.key()), List.of(), reason));
   }
 }

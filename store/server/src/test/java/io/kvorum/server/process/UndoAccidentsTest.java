@@ -347,6 +347,21 @@ class UndoAccidentsTest {
   }
 
   @Test
+  void aStatefulSetIsNotReplacedWithoutItsClaim() throws Exception {
+    statefulSet();
+    claim("");
+    delete("statefulsets/", CLAIM);
+    put("statefulsets/shop/db", ",'UID':'new'", "");
+    volume("", "Delete", "Bound");
+    claim(",'UID':'new-claim'");
+    Map<String, String> before = objects();
+
+    world.runPrinted(world.run("deleted").output().stripTrailing() + " --replace --apply").error(3);
+
+    assertThat(objects()).isEqualTo(before);
+  }
+
+  @Test
   void aReplacementThatHoldsAVolumeStays() throws Exception {
     statefulSet();
     delete("statefulsets/");
