@@ -6,5 +6,9 @@ program=$(realpath "$2")
 cd "$(dirname "$0")"
 older=$(./build.sh "$1")
 go test . -count=1 -v -old "$older" -server "$program"
+if ! git merge-base --is-ancestor f4fb4732 "$1"; then
+	export RELEASE=$older
+	older=$PWD/before-0.5.sh
+fi
 [ -z "${PEERS_BIN:-}" ] || go test ../../compatibility/mixed -count=1 -v -run PreviousRelease -previous "$older" -server "$program" -peers "$PEERS_BIN"
 python3 run.py "$older" "$program"
