@@ -102,6 +102,7 @@ final class CommandList {
       undo app/ --prefix --time 20m
       watch app/ --prefix
       history app/ --prefix --since 2h
+      deleted --since 2h
       status --cluster
       disarm NOSPACE
       usage app/ --depth 2

@@ -66,8 +66,10 @@ final class EtcdPlaceholders {
   void remove() throws IOException {
     for (Path file : EtcdDatabase.isPlaceholder(database) ? List.of(database, wal) : List.of(wal)) {
       Path parent = file.getParent();
-      boolean ownParent = !CheckedFiles.isSymbolicLink(parent) && !MountPoints.contains(parent);
-      if (Files.deleteIfExists(file) && ownParent && CheckedFiles.list(parent).isEmpty()) {
+      if (Files.deleteIfExists(file)
+          && !CheckedFiles.isSymbolicLink(parent)
+          && !MountPoints.contains(parent)
+          && CheckedFiles.list(parent).isEmpty()) {
         Files.delete(parent);
       }
     }
