@@ -206,7 +206,7 @@ public final class DeletionLog {
       firstOfEachKey(deletions.stream()).forEach(deletion -> cuts.add(deletion.written));
       long previous = -1;
       for (Deletion next :
-          deletions.stream().sorted(Comparator.comparing(Deletion::root)).toList()) {
+          deletions.stream().sorted(Comparator.comparingLong(Deletion::root)).toList()) {
         if (previous < 0 || !cuts.subSet(previous, false, next.root, false).isEmpty()) {
           groups.add(new ArrayList<>());
         }
