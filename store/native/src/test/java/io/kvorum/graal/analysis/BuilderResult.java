@@ -9,7 +9,7 @@ record BuilderResult(int status, String output) {
   private static final int METHODS_MIN = 100_000;
 
   /** Each method costs memory in the build, and space in every member and agent. */
-  private static final int METHODS_MAX = 220_000;
+  private static final int METHODS_MAX = 190_000;
 
   /** The builder also prints the count after a failure, so its last line is required too. */
   private static final Pattern FINISHED =

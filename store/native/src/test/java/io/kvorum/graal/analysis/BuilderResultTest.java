@@ -14,7 +14,7 @@ class BuilderResultTest {
   @Test
   void anExecutableThatHasGrownTooMuchIsRejected() {
     assertThatThrownBy(new BuilderResult(0, COUNT.replace("141", "225") + END)::requireAccepted)
-        .hasMessageContaining("more than 220000");
+        .hasMessageContaining("more than 190000");
   }
 
   @Test
