@@ -30,10 +30,13 @@ final class EmptyStartGuard {
 
   private EmptyStartGuard() {}
 
-  /** Returns why the member must not start. A member that joins a cluster gets its data there. */
+  /**
+   * Returns why the member must not start. One that joins or follows a cluster gets its data there.
+   */
   static Optional<String> refusal(ServerConfig config, Map<String, String> environment) {
     Path data = config.dataDir().toAbsolutePath().normalize();
     if (config.cluster().existing()
+        || config.standby().hasSource()
         || "true".equals(environment.get(OVERRIDE))
         || !Files.notExists(data.resolve("member/genesis"))
         || Files.exists(data.resolve("member/genesis.copy"))
