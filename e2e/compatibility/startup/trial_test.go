@@ -32,9 +32,14 @@ type trial struct {
 
 func newTrial(t testing.TB, program string) *trial {
 	// The name of t.TempDir has the test's name, which may be too long for a Unix socket.
-	dir, err := os.MkdirTemp("", "startup")
+	root, err := os.MkdirTemp("", "startup")
 	must(t, err)
-	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	t.Cleanup(func() { _ = os.RemoveAll(root) })
+	// Trials share peer URLs, and Kvorum does not start empty near the data of an etcd with its URL.
+	dir := filepath.Join(root, "a", "b")
+	must(t, os.Chmod(root, 0o755))
+	must(t, os.MkdirAll(filepath.Dir(dir), 0o755))
+	must(t, os.Mkdir(dir, 0o700))
 	program, err = filepath.Abs(program)
 	must(t, err)
 	return &trial{TB: t, program: program, dir: dir}
