@@ -206,6 +206,7 @@ public final class UndoPlanner {
         .or(() -> TypeRules.of(it).danger().apply(it, cluster));
   }
 
+  @SuppressWarnings("EnumOrdinal") // The stages are declared in their order.
   private List<ObjectVersion> inOrder() {
     List<ObjectVersion> all = new ArrayList<>(cluster.planned.values());
     Map<ByteString, Integer> position = new HashMap<>();

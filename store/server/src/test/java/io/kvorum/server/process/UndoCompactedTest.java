@@ -133,6 +133,9 @@ class UndoCompactedTest {
     Await.until("a clearly later second", 30, () -> System.currentTimeMillis() > later);
     putAndDelete("live");
     world.compact();
+    // A backup begins at the last checkpoint, and a stop writes one after the compaction.
+    stop();
+    start();
     backUp("full");
 
     CommandRun history = world.run("history k" + fromBackup);
