@@ -76,6 +76,9 @@ final class Simulation {
   private final Weather weather;
   private final double slowDisk;
   private final boolean readsFromDisk;
+
+  /** In a fifth of the runs, each member has another lowest term, as after an import. */
+  private final long termMinStep;
   private long now;
   private long order;
   private long events;
@@ -100,6 +103,7 @@ final class Simulation {
     this.storage = storage;
     this.random = new SplittableRandom(seed);
     this.readsFromDisk = seed % 3 == 2;
+    this.termMinStep = seed % 5 == 4 ? 7 : 0;
     this.damages = damages;
     this.damage = new SimDamage(this, random, members);
     this.rollback = new SimRollback(this, random, members);
@@ -240,7 +244,7 @@ final class Simulation {
 
   private SimMember create(long id) {
     int window = 1 + random.nextInt(8);
-    RaftConfig config = new RaftConfig(id, 10, 1, sizes.maxMessageBytes(), 2_000, window, 4_000, 1_000, 0);
+    RaftConfig config = new RaftConfig(id, 10, 1, sizes.maxMessageBytes(), 2_000, window, 4_000, 1_000, id * termMinStep);
     SimMember member;
     if (storage == Storage.MEMORY) {
       member = new SimMember(config, initial, random::nextInt, rules, this::send, checker);
