@@ -5,7 +5,7 @@ import java.util.regex.Pattern;
 
 /** The exit status and the output of GraalVM's builder. */
 record BuilderResult(int status, String output) {
-  /** Kvorum has about 200,000. Far fewer mean that the analysis did not get beyond the start. */
+  /** Kvorum has about 170,000. Far fewer mean that the analysis did not get beyond the start. */
   private static final int METHODS_MIN = 100_000;
 
   /** Each method costs memory in the build, and space in every member and agent. */
