@@ -96,6 +96,7 @@ func TestRehearsalNamesWhatWouldStopTheMigration(t *testing.T) {
 	rehearse(t, m, []string{"--", "--data-dir", c.Dir}, 1, "failed directory .* is not etcd's data", "ok conversion")
 
 	rehearse(t, m, []string{"--", "--data-dir", m.Dir, "--cert-file", "/missing.pem", "--key-file", "/missing.key"}, 1, "failed tls .*/missing")
+	rehearse(t, m, []string{"--", "--data-dir", m.Dir, "--auth-token", "jwt,priv-key=/missing.key,sign-method=RS256"}, 1, "failed jwt .*priv-key")
 	relative := fileWith(t, filepath.Join(c.Dir, "relative.service"), "[Service]\nWorkingDirectory="+c.Dir+"\nExecStart=/usr/bin/etcd\n")
 	rehearse(t, m, []string{"--unit", relative}, 1, "kvorum rehearse: .*run this in "+c.Dir)
 	hardened := fileWith(t, filepath.Join(c.Dir, "hardened.service"), "[Service]\nMemoryDenyWriteExecute=true\nExecStart=/usr/bin/etcd --data-dir "+m.Dir+

@@ -16,6 +16,8 @@ final class CopyJobs {
   private static final int DEPTH_MAX = 3;
   private static final int FILE_BYTES_MAX = 256 << 10;
   private static final Pattern PATH = Pattern.compile("(?<![\\w/])/[\\w./@+-]+");
+  private static final Pattern CHANGED_DIRECTORY =
+      Pattern.compile("\\bcd (/[^\\s;&]+)\\s*(&&|;)\\s*(\\w*sh )?(\\./)?(?=\\w)");
   private static final Pattern COPIES =
       Pattern.compile(
           "\\b(s?cp|rsync|tar|dd|g?zip|restic|borg|rclone|sync|bbolt|snapshot status)\\s");
@@ -45,7 +47,8 @@ final class CopyJobs {
             || BACKUP.matcher(text.replace("\\\n", " ")).find()) {
           found.add(place.toRealPath());
         }
-        for (MatchResult named : PATH.matcher(text).results().toList()) {
+        String absolute = CHANGED_DIRECTORY.matcher(text).replaceAll("$1/");
+        for (MatchResult named : PATH.matcher(absolute).results().toList()) {
           Path script = Path.of(named.group());
           boolean runs = Files.isExecutable(script) || named.group().endsWith(".sh");
           if (depth < DEPTH_MAX && runs && CheckedFiles.isRegularFile(script)) {

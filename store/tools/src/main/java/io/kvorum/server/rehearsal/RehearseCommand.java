@@ -11,6 +11,7 @@ import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.protocol.etcdserverpb.StatusRequest;
 import io.kvorum.protocol.etcdserverpb.StatusResponse;
 import io.kvorum.protocol.internal.MachineState;
+import io.kvorum.server.auth.TokenOptions;
 import io.kvorum.server.base.ScratchDirectory;
 import io.kvorum.server.base.TextFile;
 import io.kvorum.server.cli.ClientCommand;
@@ -19,6 +20,7 @@ import io.kvorum.server.cli.Printer;
 import io.kvorum.server.cli.Session;
 import io.kvorum.server.config.ConfigParser;
 import io.kvorum.server.config.FlagTable;
+import io.kvorum.server.config.GoSyntax;
 import io.kvorum.server.config.Parsed;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.migrate.EtcdImport;
@@ -100,6 +102,9 @@ public final class RehearseCommand extends ClientCommand {
       report("warning", "flags", "--force-new-cluster drops the other members; remove it");
     }
     check("tls", () -> certificates(config.security()));
+    if (TokenOptions.isJwt(config.auth().token())) {
+      check("jwt", () -> tokenKeys(config.auth().token()));
+    }
     try (Session session = open()) {
       StatusResponse status =
           session.call(
@@ -143,11 +148,11 @@ public final class RehearseCommand extends ClientCommand {
     report("ok", "flags", "Kvorum accepts the settings of member " + serve.config().name());
     for (Parsed.Notice notice : serve.notices()) {
       if (notice.severity() != Parsed.Severity.INFO) {
-        report(
-            "warning",
-            "flags",
-            notice.event()
-                + (notice.keysAndValues().isEmpty() ? "" : " " + notice.keysAndValues()));
+        StringBuilder text = new StringBuilder(notice.event());
+        for (int i = 0; i < notice.keysAndValues().size(); i++) {
+          text.append(i % 2 == 0 ? " " : "=").append(notice.keysAndValues().get(i));
+        }
+        report("warning", "flags", text.toString());
       }
     }
     return serve.config();
@@ -177,6 +182,15 @@ public final class RehearseCommand extends ClientCommand {
     }
     boolean none = security.client().isEmpty() && security.peer().isEmpty();
     return none ? "no certificate is configured" : "Kvorum reads the certificates and keys";
+  }
+
+  private static String tokenKeys(String flag) throws IOException {
+    try {
+      TokenOptions.jwt(flag, GoSyntax::duration, () -> 0);
+    } catch (IllegalArgumentException unusable) {
+      throw new IOException(unusable.getMessage(), unusable);
+    }
+    return "Kvorum reads the keys of --auth-token";
   }
 
   private String directory(ServerConfig config, StatusResponse status, EtcdUnit unit)

@@ -23,6 +23,8 @@ final class CopyJobsTest {
     Path crontab = write("jobs/crontabs/root", "@daily cp /data/member/snap/db /backup\n");
     Path dropIn = write("jobs/a.service.d/b.conf", "ExecStop=/bin/tar cf /b.tar /var/lib/etcd\n");
     Path old = write("jobs/old", "etcdctl --debug \\\n backup --data-dir $1\n");
+    Path relative = write("opt/nightly.sh", "cp member/snap/db /backup\n");
+    write("jobs/nightly", "@daily root cd " + relative.getParent() + " && ./nightly.sh\n");
     write("jobs/commented", "# @daily cp -r /srv/store /backup\n");
     write("jobs/snapshot", "@daily etcdctl snapshot save /b.db && gzip /b.db\n");
     write("jobs/neighbour", "@daily cp -r /srv/store-backups /var/lib/etcd-backups\n");
@@ -34,7 +36,7 @@ final class CopyJobsTest {
     jobs.search(root.resolve("jobs"), 0);
     jobs.search(root.resolve("missing"), 0);
 
-    assertThat(jobs.found).containsExactlyInAnyOrder(script, crontab, dropIn, old);
+    assertThat(jobs.found).containsExactlyInAnyOrder(script, crontab, dropIn, old, relative);
     assertThat(jobs.unreadable).isEmpty();
   }
 }
