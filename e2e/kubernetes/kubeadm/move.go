@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -106,7 +107,7 @@ func (p *plane) running(image string) func() error {
 			if err != nil {
 				return err
 			}
-			if states := pod.Status.ContainerStatuses; len(states) != 1 || !states[0].Ready || states[0].Image != image {
+			if states := pod.Status.ContainerStatuses; len(states) != 1 || !states[0].Ready || strings.TrimPrefix(states[0].Image, "docker.io/") != image {
 				return fmt.Errorf("%s: %v", pod.Name, states)
 			}
 		}
