@@ -131,6 +131,7 @@ class RestartDuringOutageTest {
         AgentCopyTest.awaitState(agent, "cut_off");
         long atLeastMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - stopped);
         RangeResponse stale = read(agent);
+        assertThat(stale.getHeader().getRaftTerm()).isEqualTo(before.getHeader().getRaftTerm());
         assertThat(Long.parseLong(headers.get().get(STALE)))
             .isBetween(atLeastMillis, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - started));
         assertThat(stale.getKvsList()).isEqualTo(before.getKvsList());

@@ -188,6 +188,7 @@ final class Follower implements Following.Listener {
         new Position(
             store.revision(),
             contents.clusterId(),
+            counters.heard.getRaftTerm(),
             contentHistory,
             Duration.ofNanos(nanoClock.getAsLong() - fresh.freshAt())));
   }

@@ -45,6 +45,7 @@ final class SavedCopy {
               ResponseHeader header =
                   ResponseHeader.newBuilder()
                       .setClusterId(position.clusterId())
+                      .setRaftTerm(position.term())
                       .setRevision(position.revision())
                       .build();
               return new Loaded(Base.of(header, new ArrayList<>(pairs.byKey.values())), position);

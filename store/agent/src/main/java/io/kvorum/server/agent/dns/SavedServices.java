@@ -59,7 +59,7 @@ final class SavedServices implements Followed.Listener {
 
   private Position position() {
     Duration age = Duration.ofNanos(watching ? 0 : System.nanoTime() - confirmedNanos);
-    return new Position(services.serial(), 0, "", age);
+    return new Position(services.serial(), 0, 0, "", age);
   }
 
   private SavedState.Snapshot snapshot() {

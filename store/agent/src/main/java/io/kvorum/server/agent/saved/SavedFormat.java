@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.zip.CRC32C;
 
@@ -26,12 +27,16 @@ import java.util.zip.CRC32C;
 final class SavedFormat {
   private static final byte HEADER = 1;
   private static final byte PAIR = 2;
-  private static final byte COMMIT = 3;
+  private static final byte COMMIT_WITHOUT_TERM = 3;
+  private static final byte COMMIT = 4;
   private static final int FRAME_BYTES = 3 * Integer.BYTES;
   private static final int BUFFER_BYTES = 1 << 16;
 
   /** An agent ignores the files of other formats, so a new format needs only a new name. */
-  private static final ByteString NAME = ByteString.copyFromUtf8("kvorum agent state 1\n");
+  private static final ByteString NAME = ByteString.copyFromUtf8("kvorum agent state 2\n");
+
+  /** The commits of this format have no term. */
+  private static final ByteString FIRST_NAME = ByteString.copyFromUtf8("kvorum agent state 1\n");
 
   /** The file has no complete batch with valid checksums. */
   static final class DamagedException extends IOException {}
@@ -50,9 +55,9 @@ final class SavedFormat {
   }
 
   static void writeCommit(OutputStream out, Position position, long wallMillis) throws IOException {
-    ByteBuffer fields = ByteBuffer.allocate(1 + 3 * Long.BYTES).put(COMMIT);
+    ByteBuffer fields = ByteBuffer.allocate(1 + 4 * Long.BYTES).put(COMMIT);
     fields.putLong(position.revision()).putLong(position.clusterId());
-    fields.putLong(wallMillis - position.age().toMillis());
+    fields.putLong(wallMillis - position.age().toMillis()).putLong(position.term());
     write(out, fields.array(), ByteString.copyFromUtf8(position.historyId()));
   }
 
@@ -81,7 +86,8 @@ final class SavedFormat {
     Optional<Position> position = Optional.empty();
     try (DataInputStream in = open(file, identity)) {
       for (var next = next(in, pairBytesMax); next.isPresent(); next = next(in, pairBytesMax)) {
-        if (next.get().get() == COMMIT) {
+        byte type = next.get().get();
+        if (type == COMMIT || type == COMMIT_WITHOUT_TERM) {
           position = Optional.of(position(next.get(), wallMillis));
           committedPairs = pairs;
         } else {
@@ -111,7 +117,8 @@ final class SavedFormat {
     long revision = fields.getLong();
     long clusterId = fields.getLong();
     Duration age = Duration.ofMillis(Math.max(0, wallMillis - fields.getLong()));
-    return new Position(revision, clusterId, ByteString.copyFrom(fields).toStringUtf8(), age);
+    long term = fields.get(0) == COMMIT ? fields.getLong() : 0;
+    return new Position(revision, clusterId, term, ByteString.copyFrom(fields).toStringUtf8(), age);
   }
 
   private static DataInputStream open(Path file, ByteString identity) throws IOException {
@@ -121,7 +128,8 @@ final class SavedFormat {
                 Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS), BUFFER_BYTES));
     try {
       ByteBuffer header = next(in, BUFFER_BYTES).orElseThrow(DamagedException::new);
-      if (header.get() != HEADER || !ByteString.copyFrom(header).equals(NAME.concat(identity))) {
+      List<ByteString> known = List.of(NAME.concat(identity), FIRST_NAME.concat(identity));
+      if (header.get() != HEADER || !known.contains(ByteString.copyFrom(header))) {
         throw new IOException(
             "it was written for other endpoints, credentials or prefixes, or in another format");
       }
@@ -157,7 +165,8 @@ final class SavedFormat {
       case HEADER -> true;
       case PAIR ->
           afterKeyLength >= 0 && record.getInt(1) >= 0 && record.getInt(1) <= afterKeyLength;
-      case COMMIT -> record.limit() >= 1 + 3 * Long.BYTES;
+      case COMMIT_WITHOUT_TERM -> record.limit() >= 1 + 3 * Long.BYTES;
+      case COMMIT -> record.limit() >= 1 + 4 * Long.BYTES;
       default -> false;
     };
   }

@@ -28,7 +28,7 @@ class SavedFormatFuzzTest {
     ByteArrayOutputStream pair = new ByteArrayOutputStream();
     SavedFormat.writePair(pair, TEXT, TEXT);
     ByteArrayOutputStream commit = new ByteArrayOutputStream();
-    SavedFormat.writeCommit(commit, new Position(1, 2, "history", Duration.ZERO), 3);
+    SavedFormat.writeCommit(commit, new Position(1, 2, 5, "history", Duration.ZERO), 3);
     Path file = folder.resolve("state");
     int refused =
         Fuzz.of(500, List.of(content(pair), content(commit)))

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
@@ -26,6 +27,12 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 class SavedStateTest {
+  /** 0.7.0 wrote this file. */
+  private static final String FIRST_FORMAT =
+      "00000018ffffffe731397f8f016b766f72756d206167656e7420737461746520310a6d65"
+          + "00000007fffffff89fcfd6400200000001613100000020ffffffdf347cde3f0300000000"
+          + "00000001000000000000000700000000000f3a70686973746f7279";
+
   @TempDir Path temp;
   private final AtomicLong seconds = new AtomicLong(1_000);
   private final Map<String, String> pairs = new HashMap<>();
@@ -61,7 +68,7 @@ class SavedStateTest {
   }
 
   private Position position() {
-    return new Position(revision, 7, "history", Duration.ofSeconds(2));
+    return new Position(revision, 7, 5, "history", Duration.ofSeconds(2));
   }
 
   private SavedState.Snapshot snapshot() {
@@ -111,6 +118,15 @@ class SavedStateTest {
   }
 
   @Test
+  void aFileOfTheFirstFormatOpensWithoutATerm() throws IOException {
+    Files.write(file, HexFormat.of().parseHex(FIRST_FORMAT));
+
+    assertThat(load())
+        .isEqualTo(
+            new Loaded(new Position(1, 7, 0, "history", Duration.ofSeconds(2)), Map.of("a", "1")));
+  }
+
+  @Test
   void theFileHasThePairsAndTheirAgeAndOnlyItsOwnerCanReadIt() throws IOException {
     put("a", "1");
     put("b", "2");
@@ -120,7 +136,7 @@ class SavedStateTest {
     save();
     seconds.addAndGet(100);
     assertThat(load())
-        .isEqualTo(new Loaded(new Position(4, 7, "history", Duration.ofSeconds(102)), pairs));
+        .isEqualTo(new Loaded(new Position(4, 7, 5, "history", Duration.ofSeconds(102)), pairs));
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
         .isEqualTo("rw-------");
     save();
