@@ -41,6 +41,10 @@ func TestNoMistakeInThePathStartsAnEmptyCluster(t *testing.T) {
 	must(t, m.Stop(limit))
 	mistakes(home, data+"/member", data+".etcd")
 
+	// This is the first half of the command that undoes the conversion.
+	must(t, os.Rename(data+"/member", data+"/member.kvorum"))
+	mistakes(data)
+
 	t.Setenv("KVORUM_START_EMPTY", "true")
 	serve(t, c, *server, m)
 }

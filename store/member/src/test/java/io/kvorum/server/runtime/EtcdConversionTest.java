@@ -180,6 +180,19 @@ final class EtcdConversionTest {
   }
 
   @Test
+  void theWayBackMovesNothingOnceEtcdsFilesAreGone() throws Exception {
+    create("");
+    convert(FailPoint.NONE);
+    var files = new ConversionFiles(config.dataDir(), config.walDir(), FailPoint.NONE);
+    String command = files.rollbackCommand();
+    Files.move(home.resolve("data/member/etcd"), home.resolve("deleted"));
+
+    assertThat(new ProcessBuilder("sh", "-c", command).start().waitFor()).isPositive();
+
+    assertConverted();
+  }
+
+  @Test
   void anInterruptedConversionWaitsForItsWalVolume() throws Exception {
     create("wal");
     assertThat(crashes(4)).isTrue();

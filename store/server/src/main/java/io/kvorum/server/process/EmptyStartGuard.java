@@ -25,8 +25,9 @@ final class EmptyStartGuard {
   private static final int PLACES_MAX = 50_000;
   private static final String DEFAULT_PEER_URL = "http://localhost:2380";
 
-  /** The second is where a conversion keeps etcd's files. */
-  private static final List<String> DATABASES = List.of("member/snap/db", "member/etcd/snap/db");
+  /** A conversion keeps etcd's files in member/etcd, and somebody may have renamed member. */
+  private static final List<String> DATABASES =
+      List.of("member/snap/db", "member/etcd/snap/db", "snap/db", "etcd/snap/db");
 
   private EmptyStartGuard() {}
 
@@ -58,9 +59,7 @@ final class EmptyStartGuard {
         Stream.concat(Stream.of(Path.of("."), Path.of("/var/lib/etcd")), roots)
             .flatMap(EmptyStartGuard::withChildren)
             .limit(PLACES_MAX);
-    return Stream.concat(
-            databases(nested),
-            Stream.of(data.resolve("snap/db")).filter(EmptyStartGuard::holdsData))
+    return databases(nested)
         .findFirst()
         .or(() -> databases(nearby).filter(file -> EtcdDatabase.belongsTo(file, urls)).findFirst())
         .map(

@@ -254,7 +254,8 @@ public final class ConversionFiles {
   public String rollbackCommand() throws IOException {
     String name = unusedName();
     Path kept = root.resolve("member." + name);
-    List<String> steps = new ArrayList<>();
+    // Without etcd's files, the other steps would only take the data away. Unlike test, ls says so.
+    List<String> steps = new ArrayList<>(List.of("ls -d " + quote(member.resolve(SET_ASIDE))));
     if (separateLog) {
       String own = quote(log.resolve(name));
       steps.add("mkdir " + own);
