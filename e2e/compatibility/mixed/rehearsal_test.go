@@ -73,7 +73,7 @@ func TestRehearsalReadsFlagsAFileOrAUnitAndChangesNothing(t *testing.T) {
 		return all
 	}
 	before := files()
-	rehearse(t, m, []string{"--", "--name", "m0", "--data-dir", m.Dir}, 0, passed...)
+	rehearse(t, m, []string{"--", "etcd", "--name", "m0", "--data-dir", m.Dir}, 0, passed...)
 	rehearse(t, m, []string{"--", "--config-file", config}, 0, append(passed, "warning flags ignoring enable-v2")...)
 	rehearse(t, m, []string{"--unit", unit}, 0, passed...)
 	if !maps.Equal(before, files()) {
@@ -102,6 +102,11 @@ func TestRehearsalNamesWhatWouldStopTheMigration(t *testing.T) {
 	hardened := fileWith(t, filepath.Join(c.Dir, "hardened.service"), "[Service]\nMemoryDenyWriteExecute=true\nExecStart=/usr/bin/etcd --data-dir "+m.Dir+
 		"\nExecStartPre=/usr/bin/etcdutl snapshot status "+m.Dir+"/member/snap/db\n")
 	rehearse(t, m, []string{"--unit", hardened}, 0, "warning unit MemoryDenyWriteExecute", "warning jobs .*hardened.service")
+
+	stale := filepath.Join(c.Dir, "stale")
+	run(t, "cp", "-r", m.Dir, stale)
+	etcdctl(t, m, "put", "later", "value")
+	rehearse(t, m, []string{"--", "--data-dir", stale}, 1, "failed directory .* older copy")
 
 	other := runningEtcd(t, newCluster(t, 1))
 	rehearse(t, m, []string{"--", "--data-dir", other.Dir}, 1, "failed directory .* another cluster")

@@ -130,10 +130,12 @@ public final class RehearseCommand extends ClientCommand {
   }
 
   private ServerConfig config(EtcdUnit unit) throws IOException {
+    // A command that is pasted from a manifest begins with the program.
+    List<String> given = flags.stream().dropWhile(word -> word.matches("(.*/)?etcd")).toList();
     Parsed parsed =
         new ConfigParser(FlagTable.create(), TextFile::read)
             .parse(
-                unit == null || !flags.isEmpty() ? flags : unit.flags(),
+                unit == null || !flags.isEmpty() ? given : unit.flags(),
                 unit == null ? shell.environment() : unit.environment);
     Parsed.Serve serve =
         switch (parsed) {
@@ -199,8 +201,8 @@ public final class RehearseCommand extends ClientCommand {
     require(
         files.holdsOnlyEtcd(),
         files.member()
-            + " is not etcd's data; run this on the member's machine and in its working directory,"
-            + " with its --unit or its flags");
+            + " is not etcd's data, or is converted already; run this on the member's machine and"
+            + " in its working directory, with its --unit or its flags");
     check("owner", () -> owner(files, unit));
     check(
         "space",
@@ -218,6 +220,10 @@ public final class RehearseCommand extends ClientCommand {
       require(
           wal.clusterId() == status.getHeader().getClusterId(),
           files.etcdWal() + " belongs to another cluster than --endpoints");
+      require(
+          wal.memberId() != status.getHeader().getMemberId()
+              || wal.lastIndex() >= status.getRaftIndex(),
+          files.etcdWal() + " is an older copy, and not the WAL that the running member writes");
       check(
           "v2 keys",
           () -> {
@@ -347,7 +353,7 @@ public final class RehearseCommand extends ClientCommand {
           "failed",
           name,
           failed instanceof StatusRuntimeException refused
-              ? reason(refused.getStatus())
+              ? reason(refused.getStatus()) + "; with authentication, this needs the role root"
               : failed.getMessage() + advice);
     }
   }
