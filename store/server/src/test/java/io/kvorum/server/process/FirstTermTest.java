@@ -82,6 +82,32 @@ class FirstTermTest {
   }
 
   @Test
+  void theMirrorBackToASourceWithTheSameIdWarnsOfItsTerm() throws Exception {
+    String standby = LoneMember.freeUrl();
+    ServerConfig config =
+        MemberFlags.config(
+            "m0",
+            temp.resolve("standby"),
+            standby,
+            LoneMember.freeUrl(),
+            "m0=" + peerUrl,
+            "--initial-advertise-peer-urls=" + peerUrl,
+            "--standby-of=" + url);
+    Map<String, String> environment = Map.of("ETCDCTL_ENDPOINTS", standby);
+    try (Server _ = start("old");
+        Server _ = Server.start(config, Optional.empty())) {
+      assertThat(header(standby).getClusterId()).isEqualTo(old.getClusterId());
+      CommandRun.of(environment, "promote").output();
+
+      CommandRun mirror =
+          CommandRun.of(
+              environment, "mirror", "--exact", "--until-caught-up", "--destination=" + url);
+
+      assertThat(mirror.error(0)).contains("a lower Raft term");
+    }
+  }
+
+  @Test
   void anOrdinaryRestartAddsOneTerm() throws Exception {
     create("imported", "import", temp.resolve("old.db").toString());
     old = assertLater("imported");

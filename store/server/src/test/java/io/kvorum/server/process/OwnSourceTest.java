@@ -24,6 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Mirrors whose writes would come back to their source. */
@@ -149,6 +150,55 @@ class OwnSourceTest {
       mirror(first.url, second.url, "--prefix=b/c/").output();
       assertThat(run(first.url, "get", "d/1").output()).isEqualTo("d/1\ny\n");
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2, ''", "2, b/", "3, b/"})
+  void theMirrorThatClosesARingEndsWhateverThePositionKeys(int size, String prefix)
+      throws Exception {
+    run(first.url, "del", "a/1").output();
+    try (LoneMember second = new LoneMember(temp.resolve("second"));
+        LoneMember third = new LoneMember(temp.resolve("third"));
+        CommandRun _ = follow(first, second, prefix, "one");
+        CommandRun _ = follow(second, third, prefix, "two");
+        CommandRun last = follow(size == 2 ? second : third, first, prefix, "three")) {
+      assertThat(last.error(1)).contains(REFUSAL);
+    }
+  }
+
+  @Test
+  void aRingOfMirrorsWithoutACommonKeyRunsAndLeavesNoProbe() throws Exception {
+    try (LoneMember second = new LoneMember(temp.resolve("second"));
+        CommandRun _ = follow(first, second, "b/", "one");
+        CommandRun back = follow(second, first, "c/", "two")) {
+      for (String value : List.of("x", "y")) {
+        run(second.url, "put", "c/1", value).output();
+        Await.until("it arrives", () -> run(first.url, "get", "c/1").output().contains(value));
+      }
+
+      assertThat(back.err()).doesNotContain(REFUSAL);
+      assertThat(run(first.url, "get", "kvorum.io/", "--prefix").output()).isEmpty();
+    }
+  }
+
+  /** Returns when the mirror has sent its probe. */
+  private static CommandRun follow(LoneMember from, LoneMember to, String prefix, String key)
+      throws Exception {
+    String probe = "kvorum.io/mirror-probe";
+    long sent = run(to.url, "history", probe).output().lines().count();
+    CommandRun mirror =
+        run(
+            from.url,
+            "mirror",
+            "--destination=" + to.url,
+            "--prefix=" + prefix,
+            "--position-key=" + key);
+    Await.until(
+        "the probe is sent",
+        () ->
+            mirror.err().contains(REFUSAL)
+                || run(to.url, "history", probe).output().lines().count() > sent + 1);
+    return mirror;
   }
 
   @Test

@@ -10,6 +10,7 @@ import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseGrantRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseRevokeRequest;
+import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.protocol.v1.StandbyStatus;
 import io.kvorum.server.standby.DivergedException;
@@ -87,6 +88,7 @@ final class ExactMirror {
           firstCall("destination", destination, RemoteCluster::header);
           awaitPromotion(source);
           requireTwoClusters(source, destination);
+          warnOfLowerTerm(source.header(), destination.header());
           renewer.start();
           return follow(source, destination, new ExactLeases(source, destination, renewer));
         } catch (StatusRuntimeException failed) {
@@ -133,6 +135,15 @@ final class ExactMirror {
         worked();
         Thread.sleep(PROMOTION_POLL_TIME);
       }
+    }
+  }
+
+  private void warnOfLowerTerm(ResponseHeader source, ResponseHeader destination) {
+    if (source.getClusterId() == destination.getClusterId()
+        && source.getRaftTerm() > destination.getRaftTerm()) {
+      err.println(
+          "mirror: warning: the destination has the source's cluster id and a lower Raft term,"
+              + " which clients such as Patroni ignore; restart them when you move them there");
     }
   }
 

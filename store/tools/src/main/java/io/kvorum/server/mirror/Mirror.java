@@ -274,16 +274,20 @@ final class Mirror {
     }
   }
 
+  /** Neither a position nor a probe is data. */
   private boolean isPosition(KeyValue pair) {
-    return pair.getKey().equals(destination.positionKey());
+    return pair.getKey().equals(destination.positionKey()) || pair.getKey().equals(RingProbe.KEY);
   }
 
   private void follow() throws IOException, InterruptedException, GapException {
     while (reached < target) {
-      try (BlockingWatch watch = source.watch()) {
+      try (BlockingWatch watch = source.watch(); RingProbe ring = new RingProbe(source.watch(), other, span)) {
         watch.create(WatchCreateRequest.newBuilder().setKey(span.key()).setRangeEnd(span.end()).setStartRevision(reached + 1).setProgressNotify(true).build());
         while (reached < target && take(watch)) {
           source.worked();
+          if (ring.hasReturned()) {
+            throw loop("the mirror would feed its own source, because other mirrors lead from its destination back to its source; give them prefixes that do not overlap");
+          }
         }
       } catch (StatusRuntimeException broken) {
         source.failed(broken.getStatus());
