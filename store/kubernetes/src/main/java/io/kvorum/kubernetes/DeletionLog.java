@@ -30,8 +30,11 @@ import java.util.stream.Stream;
 public final class DeletionLog {
   private static final long GAP_MILLIS = 5_000;
 
-  /** An encrypted object hides its mark, which is taken to be an update this close to its end. */
+  /** An encrypted object hides its mark, which may be an update this close to its end. */
   private static final long MARK_MILLIS = 2_000;
+
+  /** By default, Helm waits so long for a hook. */
+  private static final long HOOK_MILLIS = 300_000;
 
   private static final long BYTES_MAX = 256 << 20;
   private static final int ENTRY_BYTES = 512;
@@ -42,8 +45,10 @@ public final class DeletionLog {
    *
    * @param root the revision at which the deletion of its root began
    * @param written the revision at which a user last made or edited it, or 0
+   * @param identity that of the object, or empty if controllers make it again
    */
-  public record Deletion(ObjectVersion object, long root, long millis, long written) {}
+  public record Deletion(
+      ObjectVersion object, long root, long millis, long written, String identity) {}
 
   /** The start of a deletion. */
   private record Mark(ObjectVersion before, long revision, long millis) {}
@@ -59,8 +64,10 @@ public final class DeletionLog {
   private final Map<ByteString, Mark> possibleMarks = new HashMap<>();
   private final Map<String, ObjectVersion> withAllOwners = new HashMap<>();
   private final Map<ByteString, ObjectVersion> reclaimed = new HashMap<>();
+  private final Map<ByteString, Long> guesses = new LinkedHashMap<>();
   private long seriesMillis;
   private long activeMillis = Long.MIN_VALUE;
+  private long uninstallEndMillis = Long.MIN_VALUE;
   private long leaseMillis;
   private long bytes;
   private long unseen;
@@ -75,7 +82,7 @@ public final class DeletionLog {
   public void add(Event event, long knownMillis) throws IOException {
     if (!event.hasPrevKv()) {
       // An undo brings UIDs back.
-      rootsByUid.remove(StoredObject.of(event.getKv().getValue()).uid());
+      rootsByUid.remove(identity(ObjectVersion.of(registry, event.getKv())));
       return;
     }
     ObjectVersion before = ObjectVersion.of(registry, event.getPrevKv());
@@ -92,7 +99,10 @@ public final class DeletionLog {
     } else if (event.getType() == Event.EventType.DELETE) {
       end(mark);
     } else if (!before.object().isReadable()) {
-      keep(before.pair(), possibleMarks.put(before.key(), mark) == null);
+      Mark earlier = possibleMarks.get(before.key());
+      if (earlier == null || !followsContainer(earlier)) {
+        keep(before.pair(), possibleMarks.put(before.key(), mark) == null);
+      }
     } else if (!ObjectVersion.of(registry, event.getKv()).isMarked()) {
       // An undo may have cancelled its deletion.
       pendingRoots.remove(before.key());
@@ -103,6 +113,11 @@ public final class DeletionLog {
       }
     } else if (!before.isMarked()) {
       pendingRoots.put(before.key(), begin(mark, mark.millis));
+    }
+    if (before.isHelmRelease()) {
+      // The hooks of an uninstall can separate its deletions by more than the gap.
+      String status = StoredObject.of(event.getKv().getValue()).text("metadata.labels.status");
+      uninstallEndMillis = mark.millis + (status.equals("uninstalling") ? HOOK_MILLIS : 0);
     }
   }
 
@@ -123,15 +138,29 @@ public final class DeletionLog {
   }
 
   private boolean isMark(Mark update, Mark last) {
-    // Helm creates the record of a release and updates it once. It marks it before all else.
-    return last.before.isHelmRelease()
-        ? last.before.pair().getVersion() > 2
-            && update.millis >= (isQuiet(last.millis) ? last.millis : seriesMillis) - GAP_MILLIS
-        : last.millis - update.millis <= MARK_MILLIS;
+    if (followsContainer(update)) {
+      return true;
+    } else if (last.before.isHelmRelease()) {
+      // Helm creates the record of a release and updates it once. It marks it before all else.
+      return last.before.pair().getVersion() > 2
+          && update.millis >= (isQuiet(last.millis) ? last.millis : seriesMillis) - GAP_MILLIS;
+    }
+    boolean likely =
+        last.millis - update.millis <= MARK_MILLIS && last.before.mayBeMarkOf(update.before.pair());
+    if (likely && valuesWanted.test(update.revision)) {
+      guesses.put(update.before.key(), update.revision);
+    }
+    return likely;
+  }
+
+  /** Whether the deletion of the object's namespace or CRD had begun before this update. */
+  private boolean followsContainer(Mark update) {
+    return update.before.containers().stream()
+        .anyMatch(key -> pendingRoots.getOrDefault(key, Long.MAX_VALUE) < update.revision);
   }
 
   private boolean isQuiet(long millis) {
-    return activeMillis < millis - GAP_MILLIS;
+    return activeMillis < millis - GAP_MILLIS && uninstallEndMillis <= millis;
   }
 
   /** Records a deletion, and returns its root. */
@@ -147,9 +176,7 @@ public final class DeletionLog {
             .flatMap(roots -> roots);
     long own = TypeRules.of(it).routine() || it.belongsToPod() ? ROUTINE : mark.revision;
     long root = causes.filter(Objects::nonNull).max(Long::compare).orElse(own);
-    if (it.object().isReadable()) {
-      rootsByUid.put(it.object().uid(), root);
-    }
+    rootsByUid.put(identity(it), root);
     ObjectVersion owned = withAllOwners.remove(it.object().uid());
     KeyValue pair = (owned == null ? it : it.withOwnersOf(owned)).pair();
     pair = valuesWanted.test(root) ? pair : pair.toBuilder().clearValue().build();
@@ -160,12 +187,25 @@ public final class DeletionLog {
       series.put(root, new ArrayList<>());
       seriesMillis = mark.millis;
     }
-    var deletion = new Deletion(ObjectVersion.of(registry, pair), root, mark.millis, written(it));
+    String identity = own == ROUTINE ? "" : identity(it);
+    var deletion =
+        new Deletion(ObjectVersion.of(registry, pair), root, mark.millis, written(it), identity);
     // The mark of an encrypted object is recognized late, and may precede its series.
     var entry = root == mark.revision ? series.lastEntry() : series.floorEntry(root);
     (entry == null ? series.firstEntry() : entry).getValue().add(deletion);
     noteActivity(root == mark.revision ? series.lastKey() : root, nowMillis);
     return root;
+  }
+
+  /** An encrypted object hides its UID, but an undo writes the same bytes. */
+  private static String identity(ObjectVersion it) {
+    return it.object().isReadable() ? it.object().uid() : "#" + it.pair().getValue().hashCode();
+  }
+
+  /** Whether an undo has brought back all objects of a group, and they have stayed. */
+  public boolean isUndone(List<Deletion> group) {
+    return group.stream()
+        .noneMatch(it -> !it.identity.isEmpty() && rootsByUid.containsKey(it.identity));
   }
 
   /** Controllers update the status of most types, and make the objects that have an owner. */
@@ -224,6 +264,24 @@ public final class DeletionLog {
     Map<ByteString, Deletion> first = new LinkedHashMap<>();
     deletions.forEach(deletion -> first.putIfAbsent(deletion.object.key(), deletion));
     return List.copyOf(first.values());
+  }
+
+  /** Returns the revisions of the updates that were taken for marks by their time and size. */
+  public Map<ByteString, Long> guesses() {
+    return guesses;
+  }
+
+  /** Returns the keys of the objects that have outlived a wanted owner, and lost its reference. */
+  public List<ByteString> survivors() {
+    return withAllOwners.values().stream()
+        .filter(it -> TypeRules.of(it).stage() != Stage.REVISION)
+        .filter(it -> it.object().owners().stream().anyMatch(this::isWanted))
+        .map(ObjectVersion::key)
+        .toList();
+  }
+
+  private boolean isWanted(StoredObject.Owner owner) {
+    return valuesWanted.test(rootsByUid.getOrDefault(owner.uid(), ROUTINE));
   }
 
   /** Returns the objects whose values were wanted. */

@@ -70,6 +70,13 @@ public record ObjectVersion(
     return object.isReadable() ? text.replaceAll("\\p{C}", "?") : "";
   }
 
+  /** Says how a deletion that has begun can end, after which the object can come back. */
+  String adviceToFinish() {
+    String finalizers = String.join(", ", object.all("metadata.finalizers"));
+    return "set any PVs that it holds to Retain, and repeat the undo once it is gone; it waits for "
+        + (finalizers.isEmpty() ? "its content" : "the finalizers " + finalizers);
+  }
+
   /** Whether undo can cancel the pending deletion of this object. */
   public boolean isStorage() {
     return is("persistentvolumes") || is("persistentvolumeclaims");
@@ -114,6 +121,15 @@ public record ObjectVersion(
   /** Helm marks the record of a release before it deletes the objects of that release. */
   boolean isHelmRelease() {
     return (is("secrets") || is("configmaps")) && name.name().startsWith("sh.helm.release.v1.");
+  }
+
+  /**
+   * Whether the update that led here may have begun the deletion of an encrypted object. That adds
+   * a time, a grace period and perhaps a finalizer, and a block cipher rounds their size.
+   */
+  public boolean mayBeMarkOf(KeyValue previous) {
+    int added = pair.getValue().size() - previous.getValue().size();
+    return !object.isReadable() && 10 <= added && added <= 48;
   }
 
   /** Whether the deletion of this object had begun. */

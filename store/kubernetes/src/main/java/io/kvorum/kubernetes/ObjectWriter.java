@@ -25,7 +25,7 @@ import java.util.function.UnaryOperator;
  *   <li>It writes each object. One whose owner comes later has no owner references yet, so that it
  *       is not collected. A volume has the policy Retain, so that it is not erased.
  *   <li>It adds the owner references.
- *   <li>It waits, and then looks for objects that have not stayed.
+ *   <li>It waits, and then looks for objects that have not stayed. Encrypted ones get a second try.
  *   <li>It gives each volume its own policy back, if the volume is bound to its claim.
  * </ol>
  */
@@ -95,6 +95,9 @@ public final class ObjectWriter {
       attach(step, coming);
     }
     store.pause(watch);
+    if (rewriteCollected(restored)) {
+      store.pause(watch);
+    }
     for (Step step : restored) {
       verify(step);
     }
@@ -120,7 +123,9 @@ public final class ObjectWriter {
 
   private boolean write(Step step, boolean hideOwners) throws IOException, InterruptedException {
     ObjectVersion it = step.wanted();
-    if (step.action() == Action.CANCEL) {
+    if (step.action() == Action.CHANGE) {
+      return true;
+    } else if (step.action() == Action.CANCEL) {
       return edit(step, live -> cancelled(prepared(live, hideOwners)))
           || fail(step, Action.CONFLICT, "its deletion has finished meanwhile");
     } else if (TypeRules.of(it).stage() == TypeRules.Stage.API_EXTENSION && !awaitBackends(it)) {
@@ -211,11 +216,28 @@ public final class ObjectWriter {
     }
   }
 
+  /** An encrypted object may have preceded its owner, which is back by now. */
+  private boolean rewriteCollected(List<Step> restored) throws IOException, InterruptedException {
+    boolean any = false;
+    for (Step step : List.copyOf(restored)) {
+      ObjectVersion it = step.wanted();
+      if (!it.object().isReadable() && !it.isContainer() && read(it, it.key()).isEmpty()) {
+        any = true;
+        if (!write(step, false)) {
+          restored.remove(step);
+        }
+      }
+    }
+    return any;
+  }
+
   private void verify(Step step) throws IOException, InterruptedException {
     ObjectVersion it = step.wanted();
     ObjectVersion now = read(it, it.key()).orElse(null);
     if (TypeRules.of(it).routine() && (!it.isCustom() || now != null)) {
-      return;
+      if (now == null || !isIncarnation(step, now)) {
+        fail(step, Action.REMOVED, "its controller has deleted or replaced it");
+      }
     } else if (now == null || now.object().isDeleting()) {
       fail(step, Action.LOST, "it was deleted again");
     } else if (!isIncarnation(step, now) || wasRecreated(step, now)) {

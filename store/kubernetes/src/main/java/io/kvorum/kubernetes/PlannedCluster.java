@@ -18,6 +18,8 @@ import java.util.stream.Stream;
 
 /** The cluster as it will be after an undo: the live objects that matter, and the planned ones. */
 final class PlannedCluster {
+  private static final int DEPENDENT_BYTES = 400;
+
   /** The objects that the undo will write. */
   final Map<ByteString, ObjectVersion> planned = new LinkedHashMap<>();
 
@@ -26,17 +28,25 @@ final class PlannedCluster {
 
   private final Map<ByteString, ObjectVersion> live = new HashMap<>();
   private final Map<String, Set<ByteString>> keysByName = new HashMap<>();
-  private final Map<String, ByteString> addresses = new HashMap<>();
+  private final Map<String, ObjectName> holders = new HashMap<>();
 
   /** The encodings that the API server is seen to read, for each type that is to be restored. */
   private final Map<String, Set<String>> encodings = new HashMap<>();
 
-  /** The UIDs of the live claims' owners. */
-  private final Set<String> claimOwners = new HashSet<>();
+  /** The volumes that would be reclaimed, by the UIDs of their claims and of those' owners. */
+  private final Map<String, String> volumes = new HashMap<>();
+
+  /** The live objects that have owners, by their UIDs. Only their keys are kept. */
+  private final Map<String, Dependent> dependents = new LinkedHashMap<>();
+
+  private record Dependent(ByteString key, List<String> owners) {}
+
+  private final ByteString registry;
 
   PlannedCluster(
       ByteString registry, Map<ByteString, ObjectVersion> wanted, KeyStream present, long bytesMax)
       throws IOException, InterruptedException {
+    this.registry = registry;
     Set<String> names = new HashSet<>();
     Set<ByteString> needed = new HashSet<>(wanted.keySet());
     long bytes = 0;
@@ -47,7 +57,6 @@ final class PlannedCluster {
       it.object().owners().forEach(owner -> names.add(owner.name()));
       names.addAll(it.object().all(TypeRules.PARAMETERS));
     }
-    Map<String, List<StoredObject.Owner>> owners = new HashMap<>();
     for (KeyValue pair; (pair = present.next()) != null; ) {
       ObjectVersion it = ObjectVersion.of(registry, pair);
       if (needed.contains(it.key())
@@ -61,20 +70,28 @@ final class PlannedCluster {
       if (bytes > bytesMax) {
         throw new IOException("the live objects to check exceed " + (bytesMax >> 20) + " MiB");
       }
-      if (it.isCustom() || it.is("statefulsets")) {
-        owners.put(it.object().uid(), it.object().owners());
+      List<String> owners = it.object().all("metadata.ownerReferences.uid");
+      if (!owners.isEmpty() && TypeRules.of(it).stage() != TypeRules.Stage.REMADE) {
+        dependents.put(it.object().uid(), new Dependent(it.key(), owners));
+        bytes += DEPENDENT_BYTES;
       }
-      TypeRules.addressesOf(it).forEach(address -> addresses.put(address, it.key()));
+      TypeRules.exclusivesOf(it).forEach(what -> holders.put(what, it.name()));
       Optional.ofNullable(encodings.get(typeOf(it))).ifPresent(seen -> seen.add(encodingOf(it)));
     }
-    List<StoredObject.Owner> open = new ArrayList<>();
-    live.values().stream()
-        .filter(it -> it.is("persistentvolumeclaims") && !isRetained(it))
-        .forEach(claim -> open.addAll(claim.object().owners()));
+    for (ObjectVersion claim : live.values()) {
+      if (claim.is("persistentvolumeclaims") && !isRetained(claim)) {
+        holdVolume(claim);
+      }
+    }
+  }
+
+  private void holdVolume(ObjectVersion claim) {
+    List<String> open = new ArrayList<>(List.of(claim.object().uid()));
     while (!open.isEmpty()) {
-      String uid = open.removeLast().uid();
-      if (claimOwners.add(uid)) {
-        open.addAll(owners.getOrDefault(uid, List.of()));
+      String uid = open.removeLast();
+      if (volumes.putIfAbsent(uid, claim.text("spec.volumeName")) == null
+          && dependents.containsKey(uid)) {
+        open.addAll(dependents.get(uid).owners);
       }
     }
   }
@@ -148,15 +165,42 @@ final class PlannedCluster {
         .allMatch(service -> named(service.name()).anyMatch(it -> it.name().equals(service)));
   }
 
-  boolean isTakenFrom(ObjectVersion it, String address) {
-    return !addresses.getOrDefault(address, it.key()).equals(it.key());
+  /** Returns the name of the live object that has one of {@link TypeRules#exclusivesOf}. */
+  Optional<String> otherHolder(ObjectVersion it, String what) {
+    return Optional.ofNullable(holders.get(what))
+        .filter(holder -> !holder.equals(it.name()))
+        .map(holder -> (holder.namespace() + "/" + holder.name()).replaceFirst("^/", ""));
   }
 
-  /** Whether deleting this live object would make Kubernetes reclaim a volume. */
-  boolean holdsVolume(ObjectVersion it) {
-    return claimOwners.contains(it.object().uid())
-        || (it.is("persistentvolumeclaims") && !isRetained(it))
-        || it.is("persistentvolumes");
+  /** Returns a volume that Kubernetes would reclaim if this live object were deleted. */
+  Optional<String> volumeHeldBy(ObjectVersion it) {
+    if (!it.object().isReadable()) {
+      return Optional.of("of this claim").filter(_ -> it.is("persistentvolumeclaims"));
+    }
+    return Optional.ofNullable(volumes.get(it.object().uid()));
+  }
+
+  /** Returns the live objects whose owners all go when the planned objects take their names. */
+  List<ObjectVersion> collectedWithReplacements() {
+    Set<String> gone = new HashSet<>();
+    for (ObjectVersion it : planned.values()) {
+      live(it.key())
+          .map(now -> now.object().uid())
+          .filter(uid -> !uid.equals(it.object().uid()))
+          .ifPresent(gone::add);
+    }
+    List<ObjectVersion> collected = new ArrayList<>();
+    for (int known = 0; known != gone.size(); ) {
+      known = gone.size();
+      dependents.forEach(
+          (uid, it) -> {
+            if (!isPlanned(it.key) && gone.containsAll(it.owners) && gone.add(uid)) {
+              collected.add(
+                  ObjectVersion.of(registry, KeyValue.newBuilder().setKey(it.key).build()));
+            }
+          });
+    }
+    return collected;
   }
 
   private boolean isRetained(ObjectVersion claim) {

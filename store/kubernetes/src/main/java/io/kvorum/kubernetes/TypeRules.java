@@ -6,11 +6,22 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
+import java.util.stream.Stream;
 
 /** The table of what Kubernetes does when an object of each type appears. Pure. */
 final class TypeRules {
   static final String PARAMETERS = "spec.paramRef.name";
   static final String RECLAIM_POLICY = "spec.persistentVolumeReclaimPolicy";
+
+  /** These fields of a PV name its disk. */
+  private static final String DISK =
+      "csi.driver csi.volumeHandle nfs.server nfs.path rbd.pool rbd.image iscsi.iqn iscsi.lun"
+          + " awsElasticBlockStore.volumeID gcePersistentDisk.pdName azureDisk.diskURI"
+          + " cinder.volumeID vsphereVolume.volumePath";
+
+  private static final String LOCAL_DISK = "local.path hostPath.path";
+  private static final String NODE =
+      " nodeAffinity.required.nodeSelectorTerms.matchExpressions.values";
 
   /** The order of restoring. Controllers act on each object at once. */
   enum Stage {
@@ -59,10 +70,10 @@ final class TypeRules {
   private TypeRules() {}
 
   static Rule of(ObjectVersion it) {
-    if (it.isCustom()) {
-      return new Rule(Stage.CUSTOM, it.isControlled(), TypeRules::customResource);
-    } else if (it.pair().getLease() != 0) {
+    if (isPassingHook(it) || (!it.isCustom() && it.pair().getLease() != 0)) {
       return REMADE;
+    } else if (it.isCustom()) {
+      return new Rule(Stage.CUSTOM, it.isControlled(), TypeRules::customResource);
     }
     String name = it.name().name();
     return switch (it.name().resource()) {
@@ -86,10 +97,10 @@ final class TypeRules {
           name.equals("kube-root-ca.crt") ? REMADE : new Rule(Stage.CONFIGURATION, false);
       case "roles", "rolebindings", "clusterroles", "clusterrolebindings", "networkpolicies" ->
           new Rule(Stage.CONFIGURATION, false);
-      case "limitranges", "resourcequotas", "priorityclasses", "runtimeclasses", "storageclasses" ->
+      case "limitranges", "resourcequotas", "runtimeclasses", "storageclasses" ->
           new Rule(Stage.CONFIGURATION, false);
-      case "services" -> new Rule(Stage.CONFIGURATION, false, TypeRules::addresses);
-      case "nodes" -> new Rule(Stage.CONFIGURATION, wasGivenUp(it), TypeRules::addresses);
+      case "services", "priorityclasses" -> new Rule(Stage.CONFIGURATION, false, TypeRules::taken);
+      case "nodes" -> new Rule(Stage.CONFIGURATION, wasGivenUp(it), TypeRules::taken);
       case "leases", "csinodes", "certificatesigningrequests" -> new Rule(Stage.WORKLOAD, true);
       case "secrets" -> new Rule(Stage.SECRET, false);
       case "replicasets", "controllerrevisions" -> new Rule(Stage.REVISION, it.isControlled());
@@ -108,6 +119,14 @@ final class TypeRules {
 
   private static Rule plain(ObjectVersion it) {
     return new Rule(Stage.WORKLOAD, it.isControlled());
+  }
+
+  /** Helm and Argo CD make these for one step, often with wide permissions, and remove them. */
+  private static boolean isPassingHook(ObjectVersion it) {
+    String annotations = "metadata.annotations.";
+    return it.text(annotations + "helm.sh/hook").matches("( *(pre|post)-delete *,?)+")
+        || it.text(annotations + "helm.sh/hook-delete-policy").contains("hook-succeeded")
+        || it.text(annotations + "argocd.argoproj.io/hook-delete-policy").contains("HookSucceeded");
   }
 
   private static boolean listsPods(ObjectVersion endpoints) {
@@ -152,9 +171,12 @@ final class TypeRules {
     if (!it.object().isReadable()) {
       return Optional.of("it is encrypted, so its reclaim policy could erase its data");
     }
+    // Several PVs may name one shared file system, as long as none of them erases it.
+    boolean shared = isRetained(it) && it.text("spec.accessModes").endsWith("Many");
     return when(
-        isReclaimed(it),
-        "Kubernetes has reclaimed it; if its disk still exists, create a PV for that by hand");
+            isReclaimed(it),
+            "Kubernetes has reclaimed it; if its disk still exists, create a PV for that by hand")
+        .or(() -> taken(it, cluster).filter(_ -> !shared));
   }
 
   static boolean isReclaimed(ObjectVersion volume) {
@@ -205,23 +227,35 @@ final class TypeRules {
     return Optional.empty();
   }
 
-  private static Optional<String> addresses(ObjectVersion it, PlannedCluster cluster) {
-    String other = it.is("nodes") ? "Node has its range " : "Service has its address or node port ";
-    return addressesOf(it).stream()
-        .filter(address -> cluster.isTakenFrom(it, address))
-        .findFirst()
-        .map(address -> "another " + other + address);
+  private static Optional<String> taken(ObjectVersion it, PlannedCluster cluster) {
+    return exclusivesOf(it)
+        .flatMap(what -> cluster.otherHolder(it, what).map(who -> what + ": " + who).stream())
+        .findFirst();
   }
 
-  static List<String> addressesOf(ObjectVersion it) {
-    List<String> paths =
-        it.is("services")
-            ? List.of("spec.clusterIPs", "spec.ports.nodePort", "spec.healthCheckNodePort")
-            : it.is("nodes") ? List.of("spec.podCIDRs") : List.of();
-    return paths.stream()
-        .flatMap(path -> it.object().all(path).stream())
-        .filter(address -> address.matches("[0-9a-f.:/]{2,}"))
-        .toList();
+  /** Returns what only one object may have, in the words that refuse a second. */
+  static Stream<String> exclusivesOf(ObjectVersion it) {
+    return switch (it.isCustom() ? "" : it.name().resource()) {
+      case "services" ->
+          values(it, "clusterIPs ports.nodePort healthCheckNodePort")
+              .filter(address -> address.matches("[0-9a-f.:]{2,}"))
+              .map(address -> "another Service has its address or node port " + address);
+      case "nodes" -> values(it, "podCIDRs").map(range -> "another Node has its range " + range);
+      case "priorityclasses" ->
+          Stream.of("another PriorityClass is the default")
+              .filter(_ -> it.text("globalDefault").equals("true"));
+      case "persistentvolumes" -> {
+        boolean local = values(it, LOCAL_DISK).findAny().isPresent();
+        String disk = String.join(" ", values(it, local ? LOCAL_DISK + NODE : DISK).toList());
+        yield Stream.of("another PV has its disk " + disk).filter(_ -> !disk.isEmpty());
+      }
+      default -> Stream.empty();
+    };
+  }
+
+  private static Stream<String> values(ObjectVersion it, String fieldsOfSpec) {
+    return Stream.of(fieldsOfSpec.split(" "))
+        .flatMap(path -> it.object().all("spec." + path).stream());
   }
 
   private static Optional<String> extension(ObjectVersion it, PlannedCluster cluster) {

@@ -20,13 +20,19 @@ public record UndoPlan(List<Step> steps, Set<ByteString> misleading) {
     CANCEL,
     /** The object that has taken its name is deleted first. */
     REPLACE,
+    /** It gets the owner references that an interrupted run has left out. */
+    CHANGE,
+    /** The garbage collector deletes it with the replacement that owns it. */
+    DELETE,
     EXISTS,
     /** Another object has its name, and stays. */
     REPLACED,
     UNSAFE,
     CONFLICT,
     /** It was deleted or replaced after the undo had written it. */
-    LOST
+    LOST,
+    /** It is gone again, but its controller or its expiry routinely deletes such an object. */
+    REMOVED
   }
 
   /**
@@ -42,17 +48,17 @@ public record UndoPlan(List<Step> steps, Set<ByteString> misleading) {
       List<ByteString> owners,
       String reason) {
     public boolean writes() {
-      return action == Action.CREATE || action == Action.CANCEL || action == Action.REPLACE;
+      return Set.of(Action.CREATE, Action.CANCEL, Action.REPLACE, Action.CHANGE).contains(action);
     }
 
     /** Returns the reason, and names the object without its data. */
     public String note() {
-      return Stream.of(reason, wanted.object().summary().orElse(""))
+      return Stream.of(reason.replaceAll("\\p{C}", "?"), wanted.object().summary().orElse(""))
           .filter(part -> !part.isEmpty())
           .collect(Collectors.joining("; "));
     }
 
-    Step became(Action outcome, String why) {
+    public Step became(Action outcome, String why) {
       return new Step(outcome, wanted, live, owners, why);
     }
   }

@@ -68,6 +68,9 @@ public final class UndoPlanner {
       before = cluster.planned.size();
       List.copyOf(cluster.planned.values()).forEach(this::check);
     }
+    for (ObjectVersion it : cluster.collectedWithReplacements()) {
+      add(Action.DELETE, it, "the garbage collector takes it with the replacement of its owner");
+    }
     for (ObjectVersion it : inOrder()) {
       add(writes.get(it.key()), it, remark(it));
     }
@@ -130,11 +133,10 @@ public final class UndoPlanner {
       if (it.isStorage() && isSame(it, live)) {
         plan(Action.CANCEL, live);
       } else {
-        add(
-            Action.UNSAFE,
-            it,
-            "it is still being deleted; set its PVs to Retain, and then let it go");
+        add(Action.UNSAFE, it, "it is still being deleted; " + live.adviceToFinish());
       }
+    } else if (isSame(it, live) && lacksItsOwners(it, live)) {
+      plan(Action.CHANGE, it);
     } else if (isSame(it, live)) {
       add(Action.EXISTS, it, "");
     } else if (it.isContainer() || (routine && !options.replace)) {
@@ -143,11 +145,22 @@ public final class UndoPlanner {
       add(Action.REPLACED, it, "another object has its name" + live.incarnation());
     } else if (live.pair().getCreateRevision() > options.base) {
       add(Action.CONFLICT, it, "");
-    } else if (cluster.holdsVolume(live)) {
-      add(Action.UNSAFE, it, "its replacement holds a volume; set that PV to Retain first");
+    } else if (live.is("persistentvolumes")) {
+      add(Action.UNSAFE, it, "another PV has its name, and undo deletes no PV");
+    } else if (cluster.volumeHeldBy(live).isPresent()) {
+      String volume = cluster.volumeHeldBy(live).get();
+      add(Action.UNSAFE, it, "its replacement has data; set the PV " + volume + " to Retain first");
     } else {
       plan(Action.REPLACE, it);
     }
+  }
+
+  /** Only an undo creates a key anew with the same UID. */
+  private static boolean lacksItsOwners(ObjectVersion it, ObjectVersion live) {
+    return live.pair().getCreateRevision() > it.pair().getModRevision()
+        && live.object().isReadable()
+        && live.object().owners().isEmpty()
+        && !it.object().owners().isEmpty();
   }
 
   /** An encrypted object that has appeared since the preview is taken for that of this run. */
@@ -173,6 +186,7 @@ public final class UndoPlanner {
     boolean stale =
         TypeRules.of(it).stage() == Stage.REVISION
             && it.isControlled()
+            && writes.get(it.key()) != Action.CHANGE
             && owners.stream().noneMatch(owner -> cluster.isPlanned(owner.key()));
     if (stale || (orphan && it.belongsToPod())) {
       cluster.planned.remove(it.key());
@@ -196,6 +210,8 @@ public final class UndoPlanner {
       return Optional.of("its owner is gone");
     } else if (isHeldBack(it) && !it.isContainer()) {
       return Optional.of("it would get an empty PVC in place of one that cannot come back");
+    } else if (writes.get(it.key()) == Action.CHANGE) {
+      return Optional.empty();
     } else if (writes.get(it.key()) == Action.CANCEL) {
       return Optional.of("Kubernetes is reclaiming it").filter(_ -> TypeRules.isReclaimed(it));
     }
@@ -235,9 +251,15 @@ public final class UndoPlanner {
     return all;
   }
 
-  private static String remark(ObjectVersion it) {
-    if (!it.object().isReadable()) {
+  private String remark(ObjectVersion it) {
+    if (writes.get(it.key()) == Action.CHANGE) {
+      return "an interrupted undo has left it without its owners";
+    } else if (!it.object().isReadable()) {
       return "unread: its owners, deletion, volume and address are not checked";
+    }
+    List<String> conditions = it.object().all("status.conditions.type");
+    if (it.is("jobs") && !conditions.contains("Complete") && !conditions.contains("Failed")) {
+      return "it runs again, because it had not finished";
     }
     boolean erases = it.is("persistentvolumes") && !TypeRules.isRetained(it);
     return erases ? "as Retain until its PVC is bound" : "";

@@ -110,7 +110,10 @@ final class StoreChanges {
     List<UndoPlan.Step> findings;
     try {
       var writer = new ObjectWriter(new ObjectStore(), plan.base(), Duration.ZERO);
-      findings = writer.run(plan.plan(), WATCH);
+      findings =
+          writer.run(plan.plan(), WATCH).stream()
+              .filter(step -> step.action() != UndoPlan.Action.REMOVED)
+              .toList();
     } catch (IOException busy) {
       throw new ConsoleException(HttpURLConnection.HTTP_CONFLICT, busy.getMessage());
     } catch (InterruptedException stopped) {

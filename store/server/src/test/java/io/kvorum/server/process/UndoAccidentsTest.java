@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Status;
 import io.kvorum.protocol.mvccpb.KeyValue;
+import io.kvorum.server.base.Await;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,12 +14,17 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Plays the part of Kubernetes in accidents, and undoes them with the printed commands. */
 class UndoAccidentsTest {
   private static final String MARKED = ",'deletionTimestamp':'2099-01-01T00:00:00Z'";
+  private static final String ENCRYPTED = "k8s:enc:aesgcm:v1:key1:text";
+  private static final String MARK_BYTES = "m".repeat(12);
   private static final String LEASE = "leases/kube-system/kube-controller-manager";
   private static final String CLAIM = "persistentvolumeclaims/shop/data-db-0";
+  private static final String WEBHOOK = "validatingwebhookconfigurations/w";
   private static final String VOLUME = "persistentvolumes/pv";
   private static final String CRD = "apiextensions.k8s.io/customresourcedefinitions/dbs.a.io";
 
@@ -146,6 +152,176 @@ class UndoAccidentsTest {
   }
 
   @Test
+  void aGroupIsMarkedWhileAllItsObjectsAreBack() throws Exception {
+    put("configmaps/shop/a", "", "");
+    world.put("/registry/secrets/shop/b", ENCRYPTED);
+    delete("configmaps/", "secrets/");
+    world.run("undo --kubernetes configmap/shop/a --apply").output();
+    assertThat(world.run("deleted").output()).doesNotContain("undone");
+
+    undo().output();
+
+    assertThat(world.run("deleted").output()).contains("1 secrets in shop (undone)");
+    assertThat(world.run("deleted -w json").output()).contains("\"undone\":true");
+    delete("secrets/");
+    assertThat(world.run("deleted").output()).doesNotContain("undone");
+  }
+
+  @Test
+  void anEncryptedObjectThatPrecededItsOwnerIsWrittenOnceMore() throws Exception {
+    put("deployments/shop/web", "", "");
+    world.put("/registry/secrets/shop/owned", ENCRYPTED);
+    Map<String, String> before = objects();
+    world.put("/registry/secrets/shop/orphan", ENCRYPTED + "2");
+    delete("deployments/", "secrets/");
+    world.intervene(
+        txn -> {
+          var response = world.kv.txn(txn);
+          boolean hasOwner = value("deployments/shop/web") != null;
+          world.delete("/registry/secrets/shop/" + (hasOwner ? "orphan" : ""));
+          return response;
+        });
+
+    CommandRun run = undo();
+
+    run.error(3);
+    assertThat(run.out().lines().filter(line -> line.startsWith("lost")))
+        .singleElement()
+        .asString()
+        .contains("shop/orphan");
+    assertThat(objects()).isEqualTo(before);
+  }
+
+  @Test
+  void onlyAnUpdateOfTheSizeOfAMarkIsLeftOutOfAnEncryptedObject() throws Exception {
+    world.put("/registry/secrets/shop/rotated", ENCRYPTED + "revoked");
+    world.put("/registry/secrets/shop/held", ENCRYPTED);
+    world.put("/registry/secrets/shop/rotated", ENCRYPTED + "current");
+    Map<String, String> before = objects();
+    long marked = world.put("/registry/secrets/shop/held", ENCRYPTED + MARK_BYTES);
+    delete("secrets/");
+    CommandRun preview = preview();
+
+    assertThat(preview.error(0)).contains("shop/held", "--rev=" + marked).doesNotContain("rotated");
+    world.runPrinted(preview.out()).output();
+    assertThat(objects()).isEqualTo(before);
+  }
+
+  @Test
+  void anEncryptedObjectThatMayBeMarkedGetsAWarning() throws Exception {
+    long good = world.put("/registry/secrets/shop/held", ENCRYPTED);
+    world.put("/registry/secrets/shop/held", ENCRYPTED + MARK_BYTES);
+    delete("secrets/");
+
+    assertThat(world.run("undo --kubernetes secret/shop/held").output())
+        .contains("may have begun its deletion", "--rev=" + good);
+  }
+
+  @Test
+  void anEncryptedObjectComesBackAsItWasWhenTheDeletionOfItsNamespaceBegan() throws Exception {
+    world.put("/registry/secrets/shop/held", ENCRYPTED + "first");
+    world.put("/registry/secrets/shop/held", ENCRYPTED + "other");
+    Map<String, String> before = objects();
+    put("namespaces/shop", MARKED, "");
+    world.put("/registry/secrets/shop/held", ENCRYPTED + "marked, with two finalizers");
+    world.put("/registry/secrets/shop/held", ENCRYPTED + "marked, with one");
+    delete("secrets/", "namespaces/");
+
+    undo().output();
+
+    assertThat(objects()).isEqualTo(before);
+  }
+
+  @Test
+  void anUninstallIsOneGroupWithoutItsHooks() throws Exception {
+    String release = "secrets/shop/sh.helm.release.v1.a.v1";
+    put("configmaps/shop/a", "", "");
+    put(release, ",'labels':{'status':'deployed'}", "");
+    Map<String, String> before = objects();
+    put(release, ",'labels':{'status':'uninstalling'}", "");
+    put("clusterrolebindings/cleanup", ",'annotations':{'helm.sh/hook':'pre-delete'}", "");
+    long later = System.currentTimeMillis() + 7_000;
+    Await.until("the hook has outlasted a group", 30, () -> System.currentTimeMillis() > later);
+    delete("clusterrolebindings/", "configmaps/", "secrets/");
+
+    undo().output();
+
+    assertThat(objects()).isEqualTo(before);
+  }
+
+  @Test
+  void nothingComesBackThatClaimsWhatAnotherObjectHas() throws Exception {
+    String disk =
+        ",'spec':{'csi':{'driver':'d','volumeHandle':'%s'},'accessModes':['%s'],"
+            + "'persistentVolumeReclaimPolicy':'%s'}";
+    put("persistentvolumes/disk", "", disk.formatted("1", "ReadWriteOnce", "Retain"));
+    put("persistentvolumes/erased", "", disk.formatted("2", "ReadWriteMany", "Delete"));
+    put("persistentvolumes/shared", "", disk.formatted("2", "ReadWriteMany", "Retain"));
+    put("priorityclasses/old", "", ",'globalDefault':true");
+    delete("persistentvolumes/", "priorityclasses/");
+    put("persistentvolumes/rescue", "", disk.formatted("1", "ReadWriteOnce", "Retain"));
+    put("persistentvolumes/other", "", disk.formatted("2", "ReadWriteMany", "Retain"));
+    put("priorityclasses/new", "", ",'globalDefault':true");
+
+    CommandRun preview = preview();
+
+    preview.error(3);
+    assertThat(preview.out())
+        .contains(
+            "unsafe /registry/persistentvolumes/disk (another PV has its disk d 1: rescue",
+            "unsafe /registry/persistentvolumes/erased (another PV has its disk d 2: other",
+            "create /registry/persistentvolumes/shared",
+            "unsafe /registry/priorityclasses/old (another PriorityClass is the default: new");
+  }
+
+  @Test
+  void aSurvivorThatHasLostItsOwnerIsNamedAndLeftAlone() throws Exception {
+    put("configmaps/shop/a", "", "");
+    put("secrets/shop/s", ownedBy("a"), "");
+    put("configmaps/shop/a", MARKED, "");
+    put("secrets/shop/s", "", "");
+    delete("configmaps/");
+    CommandRun preview = preview();
+
+    assertThat(preview.error(0)).contains("/registry/secrets/shop/s has survived");
+    world.runPrinted(preview.out()).output();
+    assertThat(value("secrets/shop/s")).doesNotContain("ownerReferences");
+  }
+
+  @Test
+  void theLinesNameAJobThatRunsAgainAndAFinalizerThatHoldsADeletion() throws Exception {
+    put("jobs/shop/done", "", ",'status':{'conditions':[{'type':'Complete'}]}");
+    put("jobs/shop/running", "", "");
+    put("configmaps/shop/held", "", "");
+    put("configmaps/shop/held", MARKED + ",'finalizers':['a.io/cleanup']", "");
+    delete("jobs/");
+
+    CommandRun preview = preview();
+
+    preview.error(3);
+    assertThat(preview.out())
+        .contains("done (Kind done)", "running (it runs again", "finalizers a.io/cleanup");
+  }
+
+  @Test
+  void aWebhookComesBackOnlyWhenItsServiceHasAReadyPod() throws Exception {
+    String service = "'clientConfig':{'service':{'namespace':'shop','name':'hook'}}";
+    put("services/specs/shop/hook", "", "");
+    put(WEBHOOK, "", ",'webhooks':[{'failurePolicy':'Fail'," + service + "}]");
+    delete("services/", WEBHOOK);
+    CommandRun run = undo();
+    Await.until("the Service is back", 30, () -> value("services/specs/shop/hook") != null);
+    long later = System.currentTimeMillis() + 2_000;
+    Await.until("undo has looked twice", 30, () -> System.currentTimeMillis() > later);
+    assertThat(value(WEBHOOK)).isNull();
+
+    put("services/endpoints/shop/hook", "", ",'subsets':[{'addresses':[{'ip':'10.0.0.1'}]}]");
+
+    assertThat(run.output()).contains("Done.");
+    assertThat(value(WEBHOOK)).isNotNull();
+  }
+
+  @Test
   void aGroupComesBackFromBackupsAndCanBeNarrowed() throws Exception {
     String backups = temp.resolve("backups").toString();
     world.run("backup --destination=" + backups).output();
@@ -210,6 +386,46 @@ class UndoAccidentsTest {
     world.runPrinted(preview).output();
 
     assertThat(objects()).isEqualTo(before);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"secrets/shop/s", "configmaps/shop/a"})
+  void aNewPreviewAlsoAddsTheReferencesOfAnInterruptedRun(String last) throws Exception {
+    put("configmaps/shop/a", "", "");
+    put("secrets/shop/s", ownedBy("a"), "");
+    Map<String, String> before = objects();
+    delete("configmaps/", "secrets/");
+    lead("second", 2);
+    world.intervene(
+        txn -> {
+          if (value(last) != null) {
+            world.onTxn = world.kv::txn;
+            throw Status.ABORTED.asRuntimeException();
+          }
+          return world.kv.txn(txn);
+        });
+    undo().error(1);
+
+    assertThat(undo().output()).contains("change /registry/secrets/shop/s", "Done.");
+
+    assertThat(objects()).isEqualTo(before);
+  }
+
+  @Test
+  void thePreviewListsWhatTheCollectorTakesWithAReplacement() throws Exception {
+    put("deployments/shop/web", "", "");
+    delete("deployments/");
+    put("deployments/shop/web", ",'UID':'new'", "");
+    put("secrets/shop/child", ownedBy("new"), "");
+    put("configmaps/shop/grandchild", ownedBy("child"), "");
+    put("configmaps/shop/shared", ownedBy("new", "shop"), "");
+
+    String preview = world.run("undo --kubernetes deploy/shop/web --replace").output();
+
+    assertThat(preview.lines().filter(line -> line.startsWith("delete ")))
+        .map(line -> line.split(" ")[1])
+        .containsOnly("/registry/secrets/shop/child", "/registry/configmaps/shop/grandchild");
+    assertThat(world.runPrinted(preview).output()).contains("2 to delete", "kvorum deleted");
   }
 
   @Test
@@ -372,7 +588,7 @@ class UndoAccidentsTest {
     CommandRun run = world.run("undo --kubernetes sts/shop/db --replace --apply");
 
     run.error(3);
-    assertThat(run.out()).contains("set that PV to Retain first");
+    assertThat(run.out()).contains("set the PV pv to Retain first");
     assertThat(value("statefulsets/shop/db")).contains("new");
   }
 
@@ -381,12 +597,9 @@ class UndoAccidentsTest {
     String service = "'clientConfig':{'service':{'namespace':'shop','name':'hook'}}";
     put(CRD, "", ",'spec':{'versions':[{'name':'v2'}]}");
     put("a.io/dbs/shop/old", "", "");
-    put(
-        "validatingwebhookconfigurations/w",
-        "",
-        ",'webhooks':[{'failurePolicy':'Fail'," + service + "}]");
+    put(WEBHOOK, "", ",'webhooks':[{'failurePolicy':'Fail'," + service + "}]");
     put("volumeattachments/a", "", "");
-    world.put("/registry/secrets/shop/old", "k8s:enc:aesgcm:v1:key1:text");
+    world.put("/registry/secrets/shop/old", ENCRYPTED);
     delete("a.io/", "validatingwebhookconfigurations/", "volumeattachments/", "secrets/");
     world.put("/registry/secrets/shop/new", "k8s:enc:aesgcm:v1:key2:text");
     Map<String, String> before = objects();
@@ -450,7 +663,9 @@ class UndoAccidentsTest {
     CommandRun run = undo();
 
     run.error(3);
-    assertThat(run.out()).contains("Partly done").doesNotContain("unsafe");
+    assertThat(run.out())
+        .contains("Partly done", "removed /registry/replicasets/shop/web-1")
+        .doesNotContain("unsafe");
     assertThat(run.out().lines().filter(line -> line.startsWith("lost")))
         .containsExactly(
             "lost /registry/secrets/shop/a (it was deleted again; Kind a)",

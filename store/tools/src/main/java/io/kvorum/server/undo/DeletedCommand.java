@@ -64,7 +64,8 @@ public final class DeletedCommand extends ClientCommand {
       String options = commands().options(this::isCopied);
       for (List<Deletion> group : groups) {
         String name = ObjectSource.GROUP + group.getFirst().root() + "-" + group.getLast().root();
-        print(printer, group, commands().bound("undo --kubernetes " + name + options, target));
+        String undo = commands().bound("undo --kubernetes " + name + options, target);
+        print(printer, group, undo, log.isUndone(group));
       }
       printer.flush();
       if (groups.isEmpty()) {
@@ -90,7 +91,8 @@ public final class DeletedCommand extends ClientCommand {
     return millis == 0 || millis >= startMillis;
   }
 
-  private void print(Printer printer, List<Deletion> group, String undo) throws IOException {
+  private void print(Printer printer, List<Deletion> group, String undo, boolean undone)
+      throws IOException {
     Map<String, Integer> types = new TreeMap<>();
     Set<String> namespaces = new TreeSet<>();
     for (Deletion deletion : group) {
@@ -111,6 +113,7 @@ public final class DeletedCommand extends ClientCommand {
       json.add("namespaces", new JsonArray());
       namespaces.forEach(json.getAsJsonArray("namespaces")::add);
       json.addProperty("undo", undo);
+      json.addProperty("undone", undone);
       printer.line(json);
       return;
     }
@@ -118,6 +121,7 @@ public final class DeletedCommand extends ClientCommand {
     types.forEach((type, count) -> counts.add(count + " " + type));
     String where = namespaces.isEmpty() ? "" : " in " + String.join(", ", namespaces);
     String summary = printer.prefix(ByteString.copyFromUtf8(String.join(", ", counts) + where));
-    printer.line((time == null ? "unknown" : time) + "  " + summary + "\n  " + undo);
+    String state = undone ? " (undone)" : "";
+    printer.line((time == null ? "unknown" : time) + "  " + summary + state + "\n  " + undo);
   }
 }

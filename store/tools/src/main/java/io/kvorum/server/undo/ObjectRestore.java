@@ -62,11 +62,31 @@ final class ObjectRestore {
     plan = new UndoPlanner(registry.key(), options).run(narrowed(source), live);
     for (UndoPlan.Step step : plan.steps()) {
       KeyValue now = step.live().map(ObjectVersion::pair).orElse(KeyValue.getDefaultInstance());
-      print(step, report.differences.between(now, step.wanted().pair()), report);
+      print(withDoubt(step), report.differences.between(now, step.wanted().pair()), report);
       if (step.writes()) {
         step.wanted().pair().writeDelimitedTo(saved);
       }
     }
+  }
+
+  /** An encrypted object hides whether a finalizer was holding its deletion. */
+  private UndoPlan.Step withDoubt(UndoPlan.Step step) throws IOException, InterruptedException {
+    KeyValue pair = step.wanted().pair();
+    long earlier = pair.getModRevision() - 1;
+    if (!step.writes() || step.wanted().object().isReadable() || pair.getVersion() == 1) {
+      return step;
+    }
+    KeyValue previous;
+    try {
+      previous = session.keys(new KeyRange(pair.getKey(), ByteString.EMPTY), earlier).next();
+    } catch (StatusRuntimeException notInHistory) {
+      return step;
+    }
+    String doubt =
+        "; its last update may have begun its deletion; if so, undo it by name with --rev=";
+    return previous != null && step.wanted().mayBeMarkOf(previous)
+        ? step.became(step.action(), step.reason() + doubt + earlier)
+        : step;
   }
 
   private KeyStream narrowed(KeyStream source) {
@@ -123,13 +143,14 @@ final class ObjectRestore {
 
   /** Returns how to undo the run. */
   String reverse() {
-    boolean simple =
-        plan.steps().stream()
-            .allMatch(it -> it.action() == UndoPlan.Action.CREATE && !it.wanted().isStorage());
-    return simple
-        ? "To undo this run, delete the objects with kubectl."
-        : "To undo this run, delete only the objects marked create, and first set their PVs to"
-            + " Retain.";
+    List<UndoPlan.Step> steps = plan.steps();
+    boolean onlyCreates = steps.stream().allMatch(it -> it.action() == UndoPlan.Action.CREATE);
+    boolean storage = plan.writes().stream().anyMatch(it -> it.wanted().isStorage());
+    boolean replaces = steps.stream().anyMatch(it -> it.action() == UndoPlan.Action.REPLACE);
+    return "To undo this run, delete "
+        + (onlyCreates ? "the objects with kubectl" : "only the objects marked create")
+        + (storage ? ", and first set their PVs to Retain." : ".")
+        + (replaces ? " kvorum deleted lists the objects that it has replaced." : "");
   }
 
   private record SessionStore(Session session) implements ObjectWriter.Store {

@@ -11,6 +11,7 @@ import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import io.kvorum.server.cli.KeyRange;
 import io.kvorum.server.cli.Session;
+import io.kvorum.server.quota.PrefixText;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -68,6 +69,17 @@ final class ObjectSource {
     if (gapEnd > 0) {
       throw new TooOldException(
           "the history before revision " + gapEnd + " is incomplete; use --from-backup");
+    }
+    for (ByteString key : log.survivors()) {
+      warn.accept(
+          PrefixText.of(key)
+              + " has survived its owner, and does not get the reference back; add it with kubectl"
+              + " if the owner's next deletion should take it along");
+    }
+    for (var guess : log.guesses().entrySet()) {
+      warn.accept(
+          "the last update of the encrypted %s is left out, because it seems to have begun its deletion; if it was an edit, undo that object by name with --rev=%d"
+              .formatted(PrefixText.of(guess.getKey()), guess.getValue()));
     }
     Deque<KeyValue> objects = new ArrayDeque<>(log.objects());
     long millis = saved.own ? Source.timeOf(session, first - 1) : 0;

@@ -25,7 +25,8 @@ final class Report {
     CANCEL,
     REPLACE,
     REPLACED,
-    LOST
+    LOST,
+    REMOVED
   }
 
   /** Whether the plan changes objects of Kubernetes, and whether one of them was being deleted. */
