@@ -172,6 +172,7 @@ public final class SavedState {
       }
     } else if (last
         || changes.size() > 0
+        || stored.filter(known -> known.term() != position.term()).isPresent()
         || now - savedNanos >= TimeUnit.SECONDS.toNanos(IDLE_SECONDS)) {
       startAppend(position);
       savedNanos = now;

@@ -118,6 +118,17 @@ class SavedStateTest {
   }
 
   @Test
+  void aNewTermIsSavedWithoutAChange() {
+    put("a", "1");
+    save();
+
+    state.save(new Position(revision, 7, 6, "history", Duration.ZERO), this::snapshot);
+    state.close();
+
+    assertThat(load().position().term()).isEqualTo(6);
+  }
+
+  @Test
   void aFileOfTheFirstFormatOpensWithoutATerm() throws IOException {
     Files.write(file, HexFormat.of().parseHex(FIRST_FORMAT));
 
