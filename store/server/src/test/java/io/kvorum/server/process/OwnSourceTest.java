@@ -55,8 +55,8 @@ class OwnSourceTest {
     assertThat(run(first.url, "get", "", "--prefix").output()).isEqualTo("a/1\nx\n");
   }
 
-  @Test
-  void aUserWhoCannotLookForThePositionIsRefusedIfTheClusterIdsAreEqual() throws Exception {
+  /** The user "reader" may read only the prefix b/. */
+  private void enableAuthentication() {
     var auth = AuthGrpc.newBlockingStub(first.channel);
     for (String name : List.of("root", "reader")) {
       auth.userAdd(AuthUserAddRequest.newBuilder().setName(name).setPassword("secret").build());
@@ -72,6 +72,29 @@ class OwnSourceTest {
                     .setRangeEnd(ByteString.copyFromUtf8("b0")))
             .build());
     auth.authEnable(AuthEnableRequest.getDefaultInstance());
+  }
+
+  @Test
+  void aMirrorThatMayNotReadTheProbeSaysSoAndRuns() throws Exception {
+    enableAuthentication();
+    try (LoneMember second = new LoneMember(temp.resolve("second"));
+        CommandRun mirror =
+            run(
+                first.url,
+                "mirror",
+                "--destination=" + second.url,
+                "--prefix=b/",
+                "--source-user=reader:secret")) {
+      mirror.await(mirror::err, "cannot notice a ring of mirrors");
+
+      run(first.url, "put", "b/1", "y", "--user=root:secret").output();
+      Await.until("it arrives", () -> run(second.url, "get", "b/1").output().contains("y"));
+    }
+  }
+
+  @Test
+  void aUserWhoCannotLookForThePositionIsRefusedIfTheClusterIdsAreEqual() throws Exception {
+    enableAuthentication();
 
     CommandRun mirror =
         mirror(

@@ -281,7 +281,7 @@ final class Mirror {
 
   private void follow() throws IOException, InterruptedException, GapException {
     while (reached < target) {
-      try (BlockingWatch watch = source.watch(); RingProbe ring = new RingProbe(source.watch(), other, span)) {
+      try (BlockingWatch watch = source.watch(); RingProbe ring = new RingProbe(source.watch(), other, span, err)) {
         watch.create(WatchCreateRequest.newBuilder().setKey(span.key()).setRangeEnd(span.end()).setStartRevision(reached + 1).setProgressNotify(true).build());
         while (reached < target && take(watch)) {
           source.worked();

@@ -12,6 +12,7 @@ import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.server.cli.KeyRange;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.time.Duration;
 import java.util.UUID;
 
@@ -21,7 +22,7 @@ import java.util.UUID;
  * closes a ring gets its own back.
  *
  * <p>A probe has the ids of the mirrors that it has passed, a line break, and the first key of the
- * prefix that all of them copy. A user who may not read or write the key takes no part.
+ * prefix that all of them copy.
  */
 final class RingProbe implements AutoCloseable {
   static final ByteString KEY = ByteString.copyFromUtf8("kvorum.io/mirror-probe");
@@ -31,8 +32,10 @@ final class RingProbe implements AutoCloseable {
   private final BlockingWatch watch;
   private final Remote destination;
   private final KeyRange span;
+  private final PrintStream err;
 
-  RingProbe(BlockingWatch watch, Remote destination, KeyRange span) {
+  RingProbe(BlockingWatch watch, Remote destination, KeyRange span, PrintStream err) {
+    this.err = err;
     this.watch = watch;
     this.destination = destination;
     this.span = span;
@@ -42,7 +45,9 @@ final class RingProbe implements AutoCloseable {
   /** Handles the next response of the watch, if one has arrived. */
   boolean hasReturned() throws IOException, InterruptedException {
     WatchResponse response = watch.next(Duration.ZERO).orElse(WatchResponse.getDefaultInstance());
-    if (response.getCreated() && !response.getCanceled()) {
+    if (response.getCanceled()) {
+      warn("the source's user cannot watch");
+    } else if (response.getCreated()) {
       send("", span.key());
     }
     for (Event event : response.getEventsList()) {
@@ -73,7 +78,14 @@ final class RingProbe implements AutoCloseable {
       if (!refused.is(EtcdError.PERMISSION_DENIED)) {
         throw refused;
       }
+      warn("the destination's user may not write");
     }
+  }
+
+  private void warn(String reason) {
+    err.printf(
+        "mirror: warning: it cannot notice a ring of mirrors, because %s the key %s%n",
+        reason, KEY.toStringUtf8());
   }
 
   @Override
