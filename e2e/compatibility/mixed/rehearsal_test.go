@@ -109,6 +109,8 @@ func TestRehearsalNamesWhatWouldStopTheMigration(t *testing.T) {
 	rehearse(t, m, []string{"--", "--data-dir", stale}, 1, "failed directory .* older copy")
 
 	other := runningEtcd(t, newCluster(t, 1))
+	run(t, "curl", "-fsS", other.Client+"/v3/maintenance/alarm", "-d", `{"action":"ACTIVATE","alarm":"NOSPACE","memberID":1}`)
+	rehearse(t, other, []string{"--", "--data-dir", other.Dir}, 0, "warning status .*NOSPACE")
 	rehearse(t, m, []string{"--", "--data-dir", other.Dir}, 1, "failed directory .* another cluster")
 
 	unit := fileWith(t, filepath.Join(c.Dir, "rehearsed.service"), "[Service]\nUser=daemon\nExecStart=/usr/bin/etcd --data-dir "+m.Dir+"\n")

@@ -119,6 +119,9 @@ public final class RehearseCommand extends ClientCommand {
                 status.getVersion() + " is not 3.5 to 3.7; import a snapshot of an older etcd");
             return "etcd " + status.getVersion() + " at " + session.lastUsed;
           });
+      for (String problem : status.getErrorsList()) {
+        report("warning", "status", "etcd reports " + problem.strip() + "; resolve that first");
+      }
       check("directory", () -> directory(config, status, unit));
       jobs(config.dataDir(), unit == null ? List.of() : unit.files);
       int member = session.endpoints().indexOf(session.lastUsed);
