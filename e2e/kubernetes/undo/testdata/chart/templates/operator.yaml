@@ -59,3 +59,12 @@ webhooks:
     objectSelector: {matchLabels: {reviewed: "yes"}}
     rules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}]
     clientConfig: {service: {namespace: "{{ .Release.Namespace }}", name: operator, port: 80}}
+---
+# This exists only for a moment of the uninstall, so no undo may bring it back.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: "{{ .Release.Name }}-cleanup"
+  annotations: {helm.sh/hook: pre-delete, helm.sh/hook-delete-policy: hook-succeeded}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: cluster-admin}
+subjects: [{kind: ServiceAccount, name: operator, namespace: "{{ .Release.Namespace }}"}]

@@ -28,13 +28,7 @@ import java.util.stream.Stream;
  * its followers.
  */
 public final class DeletionLog {
-  private static final long GAP_MILLIS = 5_000;
-
-  /** An encrypted object hides its mark, which may be an update this close to its end. */
-  private static final long MARK_MILLIS = 2_000;
-
-  /** By default, Helm waits so long for a hook. */
-  private static final long HOOK_MILLIS = 300_000;
+  static final long GAP_MILLIS = 5_000;
 
   private static final long BYTES_MAX = 256 << 20;
   private static final int ENTRY_BYTES = 512;
@@ -51,7 +45,7 @@ public final class DeletionLog {
       ObjectVersion object, long root, long millis, long written, String identity) {}
 
   /** The start of a deletion. */
-  private record Mark(ObjectVersion before, long revision, long millis) {}
+  record Mark(ObjectVersion before, long revision, long millis) {}
 
   private final ByteString registry;
   private final LongPredicate valuesWanted;
@@ -65,9 +59,9 @@ public final class DeletionLog {
   private final Map<String, ObjectVersion> withAllOwners = new HashMap<>();
   private final Map<ByteString, ObjectVersion> reclaimed = new HashMap<>();
   private final Map<ByteString, Long> guesses = new LinkedHashMap<>();
+  private final HelmUninstall uninstall = new HelmUninstall();
   private long seriesMillis;
   private long activeMillis = Long.MIN_VALUE;
-  private long uninstallEndMillis = Long.MIN_VALUE;
   private long leaseMillis;
   private long bytes;
   private long unseen;
@@ -81,8 +75,8 @@ public final class DeletionLog {
   /** Takes the next event, with its previous value. Its time is 0 if it is unknown. */
   public void add(Event event, long knownMillis) throws IOException {
     if (!event.hasPrevKv()) {
-      // An undo brings UIDs back.
-      rootsByUid.remove(identity(ObjectVersion.of(registry, event.getKv())));
+      created(
+          ObjectVersion.of(registry, event.getKv()), knownMillis == 0 ? leaseMillis : knownMillis);
       return;
     }
     ObjectVersion before = ObjectVersion.of(registry, event.getPrevKv());
@@ -94,6 +88,7 @@ public final class DeletionLog {
     Mark mark =
         new Mark(
             before, event.getKv().getModRevision(), knownMillis == 0 ? leaseMillis : knownMillis);
+    keep(before.pair(), uninstall.keeps(mark));
     if (TypeRules.of(before).stage() == Stage.REMADE) {
       return;
     } else if (event.getType() == Event.EventType.DELETE) {
@@ -115,9 +110,18 @@ public final class DeletionLog {
       pendingRoots.put(before.key(), begin(mark, mark.millis));
     }
     if (before.isHelmRelease()) {
-      // The hooks of an uninstall can separate its deletions by more than the gap.
-      String status = StoredObject.of(event.getKv().getValue()).text("metadata.labels.status");
-      uninstallEndMillis = mark.millis + (status.equals("uninstalling") ? HOOK_MILLIS : 0);
+      StoredObject now = StoredObject.of(event.getKv().getValue());
+      uninstall.recordChanged(mark, now, pendingRoots.containsKey(before.key()));
+    }
+  }
+
+  private void created(ObjectVersion it, long millis) throws IOException {
+    // An undo brings UIDs back.
+    rootsByUid.remove(identity(it));
+    Mark mark = uninstall.markRevealedBy(it, millis).orElse(null);
+    if (mark != null && !pendingRoots.containsKey(mark.before.key())) {
+      pendingRoots.put(mark.before.key(), begin(mark, mark.millis));
+      uninstall.recordChanged(mark, mark.before.object(), true);
     }
   }
 
@@ -125,7 +129,7 @@ public final class DeletionLog {
     ObjectVersion it = last.before;
     Long root = pendingRoots.remove(it.key());
     Mark possible = possibleMarks.remove(it.key());
-    if (root != null && it.isMarked()) {
+    if (root != null && (it.isMarked() || !it.object().isReadable())) {
       noteActivity(root, last.millis);
     } else if (it.object().isDeleting()) {
       unseen++;
@@ -137,16 +141,17 @@ public final class DeletionLog {
     }
   }
 
+  /** An encrypted object hides its mark, so this judges by the time and the size of an update. */
   private boolean isMark(Mark update, Mark last) {
     if (followsContainer(update)) {
       return true;
+    } else if (update.millis < (isQuiet(last.millis) ? last.millis : seriesMillis) - GAP_MILLIS) {
+      return false;
     } else if (last.before.isHelmRelease()) {
       // Helm creates the record of a release and updates it once. It marks it before all else.
-      return last.before.pair().getVersion() > 2
-          && update.millis >= (isQuiet(last.millis) ? last.millis : seriesMillis) - GAP_MILLIS;
+      return last.before.pair().getVersion() > 2;
     }
-    boolean likely =
-        last.millis - update.millis <= MARK_MILLIS && last.before.mayBeMarkOf(update.before.pair());
+    boolean likely = last.before.mayBeMarkOf(update.before.pair());
     if (likely && valuesWanted.test(update.revision)) {
       guesses.put(update.before.key(), update.revision);
     }
@@ -160,12 +165,12 @@ public final class DeletionLog {
   }
 
   private boolean isQuiet(long millis) {
-    return activeMillis < millis - GAP_MILLIS && uninstallEndMillis <= millis;
+    return series.isEmpty() || (activeMillis < millis - GAP_MILLIS && !uninstall.isRunning(millis));
   }
 
   /** Records a deletion, and returns its root. */
   private long begin(Mark mark, long nowMillis) throws IOException {
-    ObjectVersion it = mark.before;
+    ObjectVersion it = uninstall.beforeHooks(mark.before);
     Stream<Long> causes =
         Stream.of(
                 it.object().owners().stream().map(owner -> rootsByUid.get(owner.uid())),
@@ -213,7 +218,7 @@ public final class DeletionLog {
     if (!it.object().owners().isEmpty() || TypeRules.of(it).routine()) {
       return 0;
     }
-    boolean data = it.is("secrets") || it.is("configmaps");
+    boolean data = it.object().isReadable() && (it.is("secrets") || it.is("configmaps"));
     return data ? it.pair().getModRevision() : it.pair().getCreateRevision();
   }
 

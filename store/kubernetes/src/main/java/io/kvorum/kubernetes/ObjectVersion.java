@@ -119,17 +119,18 @@ public record ObjectVersion(
   }
 
   /** Helm marks the record of a release before it deletes the objects of that release. */
-  boolean isHelmRelease() {
+  public boolean isHelmRelease() {
     return (is("secrets") || is("configmaps")) && name.name().startsWith("sh.helm.release.v1.");
   }
 
   /**
    * Whether the update that led here may have begun the deletion of an encrypted object. That adds
-   * a time, a grace period and perhaps a finalizer, and a block cipher rounds their size.
+   * 12 bytes for a time and a grace period, and 20 for the finalizer of a foreground deletion.
+   * Lengths may take two more, and a block cipher rounds to 16.
    */
-  public boolean mayBeMarkOf(KeyValue previous) {
+  boolean mayBeMarkOf(KeyValue previous) {
     int added = pair.getValue().size() - previous.getValue().size();
-    return !object.isReadable() && 10 <= added && added <= 48;
+    return Set.of(12, 13, 14, 16, 32, 33, 34, 48).contains(added);
   }
 
   /** Whether the deletion of this object had begun. */

@@ -17,7 +17,11 @@ final class TypeRules {
   private static final String DISK =
       "csi.driver csi.volumeHandle nfs.server nfs.path rbd.pool rbd.image iscsi.iqn iscsi.lun"
           + " awsElasticBlockStore.volumeID gcePersistentDisk.pdName azureDisk.diskURI"
-          + " cinder.volumeID vsphereVolume.volumePath";
+          + " cinder.volumeID vsphereVolume.volumePath fc.wwids";
+
+  /** Without this, a disk has one name in these CSI drivers and in their in-tree predecessors. */
+  private static final String MIGRATED_PREFIX =
+      "^(ebs\\.csi\\.aws\\.com |pd\\.csi\\.storage\\.gke\\.io |aws://)(\\S*/)?";
 
   private static final String LOCAL_DISK = "local.path hostPath.path";
   private static final String NODE =
@@ -247,7 +251,8 @@ final class TypeRules {
       case "persistentvolumes" -> {
         boolean local = values(it, LOCAL_DISK).findAny().isPresent();
         String disk = String.join(" ", values(it, local ? LOCAL_DISK + NODE : DISK).toList());
-        yield Stream.of("another PV has its disk " + disk).filter(_ -> !disk.isEmpty());
+        String name = disk.replaceFirst(MIGRATED_PREFIX, "").replaceAll("/+( |$)", "$1");
+        yield Stream.of("another PV has its disk " + name).filter(_ -> !name.isEmpty());
       }
       default -> Stream.empty();
     };

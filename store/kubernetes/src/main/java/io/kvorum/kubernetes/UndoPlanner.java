@@ -136,13 +136,19 @@ public final class UndoPlanner {
         add(Action.UNSAFE, it, "it is still being deleted; " + live.adviceToFinish());
       }
     } else if (isSame(it, live) && lacksItsOwners(it, live)) {
-      plan(Action.CHANGE, it);
+      // After an update, somebody may have removed them on purpose.
+      if (live.pair().getVersion() == 1) {
+        plan(Action.CHANGE, it);
+      } else {
+        add(Action.EXISTS, it, "it lacks its former owners, which only a continued undo adds");
+      }
     } else if (isSame(it, live)) {
       add(Action.EXISTS, it, "");
     } else if (it.isContainer() || (routine && !options.replace)) {
       add(Action.EXISTS, it, "a replacement with another UID, which stays");
     } else if (!options.replace) {
-      add(Action.REPLACED, it, "another object has its name" + live.incarnation());
+      String other = live.object().isReadable() ? live.incarnation() : ", or it was edited";
+      add(Action.REPLACED, it, "another object has its name" + other);
     } else if (live.pair().getCreateRevision() > options.base) {
       add(Action.CONFLICT, it, "");
     } else if (live.is("persistentvolumes")) {
@@ -286,9 +292,10 @@ public final class UndoPlanner {
         }
       }
     }
-    // Operators own many Secrets, and an encrypted one does not show how.
+    // An encrypted object does not show its owner, which may be anything but another Secret.
     if (cluster.planned.values().stream().anyMatch(it -> !it.object().isReadable())
-        && cluster.planned.values().stream().anyMatch(ObjectVersion::isCustom)) {
+        && cluster.planned.values().stream().anyMatch(it -> !it.is("secrets") && !it.isContainer())
+        && cluster.planned.size() > 1) {
       keys.addAll(cluster.planned.keySet());
     }
     return keys;

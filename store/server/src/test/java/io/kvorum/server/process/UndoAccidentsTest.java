@@ -156,6 +156,7 @@ class UndoAccidentsTest {
     put("configmaps/shop/a", "", "");
     world.put("/registry/secrets/shop/b", ENCRYPTED);
     delete("configmaps/", "secrets/");
+    lead("second", 2);
     world.run("undo --kubernetes configmap/shop/a --apply").output();
     assertThat(world.run("deleted").output()).doesNotContain("undone");
 
@@ -174,6 +175,7 @@ class UndoAccidentsTest {
     Map<String, String> before = objects();
     world.put("/registry/secrets/shop/orphan", ENCRYPTED + "2");
     delete("deployments/", "secrets/");
+    lead("second", 2);
     world.intervene(
         txn -> {
           var response = world.kv.txn(txn);
@@ -196,9 +198,11 @@ class UndoAccidentsTest {
   void onlyAnUpdateOfTheSizeOfAMarkIsLeftOutOfAnEncryptedObject() throws Exception {
     world.put("/registry/secrets/shop/rotated", ENCRYPTED + "revoked");
     world.put("/registry/secrets/shop/held", ENCRYPTED);
-    world.put("/registry/secrets/shop/rotated", ENCRYPTED + "current");
     Map<String, String> before = objects();
     long marked = world.put("/registry/secrets/shop/held", ENCRYPTED + MARK_BYTES);
+    String current = ENCRYPTED + "current" + "c".repeat(20);
+    world.put("/registry/secrets/shop/rotated", current);
+    before.put("/registry/secrets/shop/rotated", current);
     delete("secrets/");
     CommandRun preview = preview();
 
@@ -210,11 +214,11 @@ class UndoAccidentsTest {
   @Test
   void anEncryptedObjectThatMayBeMarkedGetsAWarning() throws Exception {
     long good = world.put("/registry/secrets/shop/held", ENCRYPTED);
-    world.put("/registry/secrets/shop/held", ENCRYPTED + MARK_BYTES);
+    world.put("/registry/secrets/shop/held", ENCRYPTED.replace("text", "held"));
     delete("secrets/");
 
     assertThat(world.run("undo --kubernetes secret/shop/held").output())
-        .contains("may have begun its deletion", "--rev=" + good);
+        .contains("update began its deletion", "--rev=" + good);
   }
 
   @Test
@@ -232,21 +236,56 @@ class UndoAccidentsTest {
     assertThat(objects()).isEqualTo(before);
   }
 
-  @Test
-  void anUninstallIsOneGroupWithoutItsHooks() throws Exception {
-    String release = "secrets/shop/sh.helm.release.v1.a.v1";
-    put("configmaps/shop/a", "", "");
-    put(release, ",'labels':{'status':'deployed'}", "");
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anUninstallIsOneGroupWithoutItsHooksAndTheirChanges(boolean encrypted) throws Exception {
+    String member = ",'annotations':{'meta.helm.sh/release-name':'a'}";
+    put("deployments/shop/web", member, ",'spec':{'replicas':3}");
+    release("pending-install", encrypted);
+    release("deployed", encrypted);
     Map<String, String> before = objects();
-    put(release, ",'labels':{'status':'uninstalling'}", "");
+    release("uninstalling", encrypted);
     put("clusterrolebindings/cleanup", ",'annotations':{'helm.sh/hook':'pre-delete'}", "");
+    put("deployments/shop/web", member, ",'spec':{'replicas':0}");
     long later = System.currentTimeMillis() + 7_000;
     Await.until("the hook has outlasted a group", 30, () -> System.currentTimeMillis() > later);
-    delete("clusterrolebindings/", "configmaps/", "secrets/");
+    release("uninstalling", encrypted);
+    delete("clusterrolebindings/", "deployments/", "secrets/");
+    lead("second", 2);
 
     undo().output();
 
     assertThat(objects()).isEqualTo(before);
+  }
+
+  @Test
+  void theHistoryMayBeginInTheMiddleOfAnUninstall() throws Exception {
+    put("configmaps/shop/a", "", "");
+    release("uninstalling", false);
+    world.compact();
+    release("uninstalling", false);
+    delete("configmaps/");
+
+    assertThat(world.run("deleted").output()).contains("1 configmaps in shop");
+  }
+
+  private void release(String status, boolean encrypted) {
+    String key = "secrets/shop/sh.helm.release.v1.a.v1";
+    if (encrypted) {
+      world.put("/registry/" + key, ENCRYPTED + status);
+    } else {
+      put(key, ",'labels':{'status':'" + status + "'}", "");
+    }
+  }
+
+  @Test
+  void anEncryptedObjectWithAPossibleOwnerNeedsANewLeader() throws Exception {
+    put("deployments/shop/web", "", "");
+    world.put("/registry/secrets/shop/s", ENCRYPTED);
+    delete("deployments/", "secrets/");
+
+    assertThat(undo().error(1)).contains("no restart of kube-controller-manager");
+    assertThat(world.run("undo --kubernetes secret/shop/s --apply").output()).contains("Done");
   }
 
   @Test
@@ -257,10 +296,15 @@ class UndoAccidentsTest {
     put("persistentvolumes/disk", "", disk.formatted("1", "ReadWriteOnce", "Retain"));
     put("persistentvolumes/erased", "", disk.formatted("2", "ReadWriteMany", "Delete"));
     put("persistentvolumes/shared", "", disk.formatted("2", "ReadWriteMany", "Retain"));
+    put("persistentvolumes/ebs", "", ",'spec':{'awsElasticBlockStore':{'volumeID':'aws://z/v'}}");
     put("priorityclasses/old", "", ",'globalDefault':true");
     delete("persistentvolumes/", "priorityclasses/");
     put("persistentvolumes/rescue", "", disk.formatted("1", "ReadWriteOnce", "Retain"));
     put("persistentvolumes/other", "", disk.formatted("2", "ReadWriteMany", "Retain"));
+    put(
+        "persistentvolumes/csi",
+        "",
+        ",'spec':{'csi':{'driver':'ebs.csi.aws.com','volumeHandle':'v'}}");
     put("priorityclasses/new", "", ",'globalDefault':true");
 
     CommandRun preview = preview();
@@ -270,6 +314,7 @@ class UndoAccidentsTest {
         .contains(
             "unsafe /registry/persistentvolumes/disk (another PV has its disk d 1: rescue",
             "unsafe /registry/persistentvolumes/erased (another PV has its disk d 2: other",
+            "unsafe /registry/persistentvolumes/ebs (another PV has its disk v: csi",
             "create /registry/persistentvolumes/shared",
             "unsafe /registry/priorityclasses/old (another PriorityClass is the default: new");
   }
@@ -409,6 +454,18 @@ class UndoAccidentsTest {
     assertThat(undo().output()).contains("change /registry/secrets/shop/s", "Done.");
 
     assertThat(objects()).isEqualTo(before);
+  }
+
+  @Test
+  void aRepeatedUndoLeavesAReferenceThatSomebodyHasRemoved() throws Exception {
+    put("configmaps/shop/a", "", "");
+    put("secrets/shop/s", ownedBy("a"), "");
+    delete("configmaps/", "secrets/");
+    lead("second", 2);
+    undo().output();
+    put("secrets/shop/s", "", "");
+
+    assertThat(preview().output()).contains("0 to change", "s (it lacks its former owners");
   }
 
   @Test

@@ -73,20 +73,15 @@ final class ObjectRestore {
   private UndoPlan.Step withDoubt(UndoPlan.Step step) throws IOException, InterruptedException {
     KeyValue pair = step.wanted().pair();
     long earlier = pair.getModRevision() - 1;
-    if (!step.writes() || step.wanted().object().isReadable() || pair.getVersion() == 1) {
+    if (!step.writes()
+        || step.wanted().object().isReadable()
+        || step.wanted().isHelmRelease()
+        || pair.getVersion() == 1
+        || !Source.isReadable(session, registry, earlier)) {
       return step;
     }
-    KeyValue previous;
-    try {
-      previous = session.keys(new KeyRange(pair.getKey(), ByteString.EMPTY), earlier).next();
-    } catch (StatusRuntimeException notInHistory) {
-      return step;
-    }
-    String doubt =
-        "; its last update may have begun its deletion; if so, undo it by name with --rev=";
-    return previous != null && step.wanted().mayBeMarkOf(previous)
-        ? step.became(step.action(), step.reason() + doubt + earlier)
-        : step;
+    String doubt = "; if its recent update began its deletion, first undo it by name with --rev=";
+    return step.became(step.action(), step.reason() + doubt + earlier);
   }
 
   private KeyStream narrowed(KeyStream source) {
