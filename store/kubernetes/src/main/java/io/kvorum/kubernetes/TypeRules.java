@@ -127,6 +127,10 @@ final class TypeRules {
 
   /** Helm and Argo CD make these for one step, often with wide permissions, and remove them. */
   private static boolean isPassingHook(ObjectVersion it) {
+    if (it.isStorage() || it.isContainer()) {
+      // A hook that kubectl has applied stays, and these would take data with them.
+      return false;
+    }
     String annotations = "metadata.annotations.";
     return it.text(annotations + "helm.sh/hook").matches("( *(pre|post)-delete *,?)+")
         || it.text(annotations + "helm.sh/hook-delete-policy").contains("hook-succeeded")

@@ -259,6 +259,15 @@ class UndoAccidentsTest {
   }
 
   @Test
+  void aClaimComesBackAlthoughItIsAnnotatedAsAHook() throws Exception {
+    volume("", "Retain", "Bound");
+    claim(",'annotations':{'helm.sh/hook-delete-policy':'hook-succeeded'}");
+    delete(CLAIM);
+
+    assertThat(undo().output()).contains("create /registry/" + CLAIM);
+  }
+
+  @Test
   void theHistoryMayBeginInTheMiddleOfAnUninstall() throws Exception {
     put("configmaps/shop/a", "", "");
     release("uninstalling", false);

@@ -226,7 +226,9 @@ public final class RehearseCommand extends ClientCommand {
       require(
           wal.memberId() != status.getHeader().getMemberId()
               || wal.lastIndex() >= status.getRaftIndex(),
-          files.etcdWal() + " is an older copy, and not the WAL that the running member writes");
+          files.etcdWal()
+              + " lacks entries of the running member, so it is an older copy; correct the flags,"
+              + " or run this again if the disk is slow");
       check(
           "v2 keys",
           () -> {
