@@ -161,9 +161,10 @@ public final class UndoPlanner {
     }
   }
 
-  /** Only an undo creates a key anew with the same UID. */
-  private static boolean lacksItsOwners(ObjectVersion it, ObjectVersion live) {
+  /** Only an undo creates a key anew with the same UID. A continued run finishes its own. */
+  private boolean lacksItsOwners(ObjectVersion it, ObjectVersion live) {
     return live.pair().getCreateRevision() > it.pair().getModRevision()
+        && live.pair().getCreateRevision() <= options.base
         && live.object().isReadable()
         && live.object().owners().isEmpty()
         && !it.object().owners().isEmpty();

@@ -17,7 +17,7 @@ import java.util.Locale;
 import java.util.zip.CRC32C;
 
 /** Plans the return of a deleted Kubernetes object from the live history, as kvorum undo does. */
-record ObjectUndo(long revision, long base, UndoPlan plan) {
+record ObjectUndo(long revision, UndoPlan plan) {
   private static final int SELECTION_MEBIBYTES_MAX = 16;
 
   /** The server closes a connection that is idle for a minute. */
@@ -49,7 +49,7 @@ record ObjectUndo(long revision, long base, UndoPlan plan) {
             "the garbage collector could delete these objects again; run kvorum undo"
                 + " --kubernetes, which prints the step that prevents this");
       }
-      return new ObjectUndo(at, deleted, plan);
+      return new ObjectUndo(at, plan);
     } catch (IOException | IllegalArgumentException refused) {
       throw ConsoleException.badRequest(refused.getMessage());
     } catch (InterruptedException stopped) {

@@ -109,7 +109,8 @@ final class StoreChanges {
     }
     List<UndoPlan.Step> findings;
     try {
-      var writer = new ObjectWriter(new ObjectStore(), plan.base(), Duration.ZERO);
+      // Nothing tells an interrupted run from a finished one, whose objects must stay as they are.
+      var writer = new ObjectWriter(new ObjectStore(), Long.MAX_VALUE, Duration.ZERO);
       findings =
           writer.run(plan.plan(), WATCH).stream()
               .filter(step -> step.action() != UndoPlan.Action.REMOVED)

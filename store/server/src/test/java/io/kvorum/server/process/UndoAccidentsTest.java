@@ -425,14 +425,7 @@ class UndoAccidentsTest {
     put("replicasets/shop/web-1", ownedBy("web"), "");
     Map<String, String> before = objects();
     delete("deployments/", "replicasets/");
-    world.intervene(
-        txn -> {
-          if (value("deployments/shop/web") != null) {
-            world.onTxn = world.kv::txn;
-            throw Status.ABORTED.asRuntimeException();
-          }
-          return world.kv.txn(txn);
-        });
+    interruptAfter("deployments/shop/web");
     String preview = preview().output();
     world.runPrinted(preview).error(1);
     world.compact();
@@ -450,19 +443,40 @@ class UndoAccidentsTest {
     Map<String, String> before = objects();
     delete("configmaps/", "secrets/");
     lead("second", 2);
-    world.intervene(
-        txn -> {
-          if (value(last) != null) {
-            world.onTxn = world.kv::txn;
-            throw Status.ABORTED.asRuntimeException();
-          }
-          return world.kv.txn(txn);
-        });
+    interruptAfter(last);
     undo().error(1);
 
     assertThat(undo().output()).contains("change /registry/secrets/shop/s", "Done.");
 
     assertThat(objects()).isEqualTo(before);
+  }
+
+  @Test
+  void aContinuedRunNeedsNoSecondRestartToAddTheReferences() throws Exception {
+    put("configmaps/shop/a", "", "");
+    put("secrets/shop/s", ownedBy("a"), "");
+    Map<String, String> before = objects();
+    delete("configmaps/", "secrets/");
+    lead("second", 2);
+    interruptAfter("configmaps/shop/a");
+    String preview = preview().output();
+    world.runPrinted(preview).error(1);
+    world.compact();
+
+    world.runPrinted(preview).output();
+
+    assertThat(objects()).isEqualTo(before);
+  }
+
+  private void interruptAfter(String key) {
+    world.intervene(
+        txn -> {
+          if (value(key) != null) {
+            world.onTxn = world.kv::txn;
+            throw Status.ABORTED.asRuntimeException();
+          }
+          return world.kv.txn(txn);
+        });
   }
 
   @Test
