@@ -1,12 +1,11 @@
 package io.kvorum.mvcc;
 
 /**
- * The sizes of the keys in one state of the key index. No method reads a record or takes a lock.
- * Ranges are {@code [from, to)}, with null for an open end. Deleted keys are included as long as
- * they have a history.
+ * The sizes of the keys in one state of the key index. No method reads a record. Ranges are {@code
+ * [from, to)}, with null for an open end. Deleted keys are included as long as they have a history.
  */
 public interface KeySizes {
-  /** Returns the size of a range, in O(log n). */
+  /** Returns the size of a range, in O(log n) plus the leaves changed since this state. */
   RangeSize of(byte[] from, byte[] to);
 
   /** Estimates the heap that a range takes in the index. It visits every leaf of the range. */

@@ -4,7 +4,7 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * The store as it was when the newest batch was published: immutable, read without locks by any thread. An open view pins the segments that it
+ * The store as it was when the newest batch was published: immutable, read by any thread. An open view pins the segments that it
  * reads; close it soon. Records obtained from it die with it.
  */
 public interface ReadView extends AutoCloseable {

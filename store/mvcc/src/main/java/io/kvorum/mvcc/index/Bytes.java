@@ -25,13 +25,6 @@ final class Bytes {
     return head;
   }
 
-  /** Writes the first {@code length} (at most 8) bytes of a head. */
-  static void writeHead(long head, byte[] out, int at, int length) {
-    for (int i = 0; i < length; i++) {
-      out[at + i] = (byte) (head >>> (56 - 8 * i));
-    }
-  }
-
   static int commonPrefix(byte[] a, byte[] b) {
     int limit = Math.min(a.length, b.length);
     int i = Arrays.mismatch(a, 0, limit, b, 0, limit);

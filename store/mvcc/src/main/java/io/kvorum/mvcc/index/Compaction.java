@@ -15,14 +15,14 @@ final class Compaction {
   private static final int MERGED_BYTES = Leaf.MAX_BYTES / 2;
   private static final int MERGED_CHILDREN = Inner.FANOUT * 3 / 4;
 
-  private final long edit;
+  private final KeyIndex index;
   private final byte[] from;
-  private final UnaryOperator<Leaf> prune;
+  private final UnaryOperator<StoredLeaf> prune;
   private byte[] next;
 
   /** @param prune returns a leaf without the revisions to remove: the same one if there are none, and null if no key is left */
-  Compaction(long edit, byte[] from, UnaryOperator<Leaf> prune) {
-    this.edit = edit;
+  Compaction(KeyIndex index, byte[] from, UnaryOperator<StoredLeaf> prune) {
+    this.index = index;
     this.from = from;
     this.prune = prune;
   }
@@ -37,7 +37,7 @@ final class Compaction {
    */
   Node run(Node node, int height) {
     return switch (node) {
-      case Leaf leaf -> leaf.size() == 0 ? leaf : prune.apply(leaf);
+      case StoredLeaf leaf -> leaf.size() == 0 ? leaf : prune.apply(leaf);
       case Inner inner when height == 1 -> leaves(inner);
       case Inner inner -> {
         int slot = from == null ? 0 : inner.childFor(from);
@@ -56,18 +56,20 @@ final class Compaction {
     List<byte[]> separators = new ArrayList<>(inner.size());
     boolean changed = false;
     for (int i = 0; i < inner.size(); i++) {
-      Leaf before = (Leaf) inner.child(i);
-      Leaf after = prune.apply(before);
+      StoredLeaf before = (StoredLeaf) inner.child(i);
+      StoredLeaf after = prune.apply(before);
       changed |= after != before;
       if (after == null) {
         continue;
       }
-      Leaf left = kept.isEmpty() ? null : (Leaf) kept.getLast();
+      StoredLeaf left = kept.isEmpty() ? null : (StoredLeaf) kept.getLast();
       if (left != null && left.size() + after.size() <= MERGED_KEYS && left.bytes() + after.bytes() <= MERGED_BYTES) {
         LeafBuilder both = new LeafBuilder();
-        both.addAll(left, 0, left.size());
-        both.addAll(after, 0, after.size());
-        kept.set(kept.size() - 1, both.build());
+        both.addAll(left.read(), 0, left.size());
+        both.addAll(after.read(), 0, after.size());
+        index.retire(left);
+        index.retire(after);
+        kept.set(kept.size() - 1, index.store(both.build()));
         changed = true;
       } else {
         kept.add(after);
@@ -77,7 +79,7 @@ final class Compaction {
     if (!changed) {
       return inner;
     }
-    return kept.isEmpty() ? null : Inner.of(edit, kept, separators);
+    return kept.isEmpty() ? null : Inner.of(kept, separators);
   }
 
   private Inner withChild(Inner inner, int slot, Inner after) {
@@ -96,7 +98,7 @@ final class Compaction {
         separators.add(inner.separator(i));
       }
     }
-    return children.isEmpty() ? null : Inner.of(edit, children, separators);
+    return children.isEmpty() ? null : Inner.of(children, separators);
   }
 
   private Inner merged(Inner left, byte[] separator, Inner right) {
@@ -110,6 +112,6 @@ final class Compaction {
       children.add(right.child(i));
       separators.add(i == 0 ? separator : right.separator(i));
     }
-    return Inner.of(edit, children, separators);
+    return Inner.of(children, separators);
   }
 }

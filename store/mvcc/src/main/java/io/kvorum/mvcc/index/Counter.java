@@ -1,7 +1,9 @@
 package io.kvorum.mvcc.index;
 
+import io.kvorum.mvcc.RangeSize;
+
 /**
- * Counts live keys of a range. A subtree that lies in the range and has not changed since the revision is counted by its parent's number, so the present is
+ * Counts live keys of a range. A subtree that lies in the range and has not changed since the revision is counted by its sum, so the present is
  * counted along the two edges of the range alone, and a past revision costs what has changed since.
  */
 final class Counter {
@@ -25,7 +27,7 @@ final class Counter {
   private long count(Node node, byte[] from, byte[] to) {
     visits++;
     return switch (node) {
-      case Leaf leaf -> inLeaf(leaf, from, to);
+      case StoredLeaf leaf -> inLeaf(leaf.read(), from, to);
       case Inner inner -> {
         int first = from == null ? 0 : inner.childFor(from);
         int last = to == null ? inner.size() - 1 : inner.childFor(to);
@@ -33,8 +35,8 @@ final class Counter {
         for (int i = first; i <= last; i++) {
           byte[] childFrom = i == first ? from : null;
           byte[] childTo = i == last ? to : null;
-          boolean whole = childFrom == null && childTo == null && inner.newestOf(i) <= revision;
-          sum += whole ? inner.liveOf(i) : count(inner.child(i), childFrom, childTo);
+          RangeSize whole = childFrom == null && childTo == null ? inner.child(i).sizeAt(revision) : null;
+          sum += whole != null ? whole.keys() : count(inner.child(i), childFrom, childTo);
         }
         yield sum;
       }

@@ -4,10 +4,13 @@ import java.util.Arrays;
 
 /**
  * The revisions of one often written key, oldest first. Immutable to its holders: appending shares the arrays and writes behind the end that older
- * holders know, which is safe because only the newest one is ever appended to, by the one writer, and readers get theirs through a published root.
+ * holders know, which is safe because only the newest one is ever appended to, by the one writer, and readers get theirs under the monitor of a leaf.
  */
 final class History {
   private static final int FIRST_CAPACITY = 16;
+
+  /** A long and two ints, in arrays that are two thirds full on average. */
+  private static final int REVISION_BYTES = 24;
 
   private final long[] mains;
   /** sub-revision shifted by 1, tombstone in bit 0. */
@@ -86,6 +89,10 @@ final class History {
 
   int size() {
     return size;
+  }
+
+  long heapBytes() {
+    return (long) REVISION_BYTES * size;
   }
 
   long main(int i) {

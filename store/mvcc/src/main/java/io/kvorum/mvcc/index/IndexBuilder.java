@@ -13,6 +13,7 @@ public final class IndexBuilder {
 
   private final long floor;
   private final DropSink sink;
+  private final KeyIndex index = new KeyIndex();
   private final LeafBuilder leafBuilder = new LeafBuilder();
   private List<Node> nodes = new ArrayList<>();
   private List<byte[]> separators = new ArrayList<>();
@@ -67,7 +68,7 @@ public final class IndexBuilder {
     flush();
     closeLeaf();
     if (nodes.isEmpty()) {
-      return new KeyIndex();
+      return index;
     }
     int height = 0;
     while (nodes.size() > 1) {
@@ -75,14 +76,15 @@ public final class IndexBuilder {
       List<byte[]> aboveSeparators = new ArrayList<>(nodes.size() / Inner.FANOUT + 1);
       for (int from = 0; from < nodes.size(); from += Inner.FANOUT) {
         int to = Math.min(nodes.size(), from + Inner.FANOUT);
-        above.add(Inner.of(0, nodes.subList(from, to), separators.subList(from, to)));
+        above.add(Inner.of(nodes.subList(from, to), separators.subList(from, to)));
         aboveSeparators.add(separators.get(from));
       }
       nodes = above;
       separators = aboveSeparators;
       height++;
     }
-    return new KeyIndex(nodes.getFirst(), height, liveKeyBytes, longestKeyBytes);
+    index.adopt(nodes.getFirst(), height, liveKeyBytes, longestKeyBytes);
+    return index;
   }
 
   private void flush() {
@@ -126,7 +128,7 @@ public final class IndexBuilder {
 
   private void closeLeaf() {
     if (leafBuilder.size() > 0) {
-      nodes.add(leafBuilder.build());
+      nodes.add(index.store(leafBuilder.build()));
     }
   }
 }

@@ -4,7 +4,10 @@ import io.kvorum.mvcc.KeySizes;
 import io.kvorum.mvcc.RangeSize;
 import java.util.Arrays;
 
-/** Adds up the sums of the nodes, so that only the two edges of a range are looked into. */
+/**
+ * Adds up the sums of the nodes, so that only the two edges of a range are looked into, and the
+ * nodes that have changed since the view was taken.
+ */
 final class IndexSizes implements KeySizes {
   private final IndexView view;
 
@@ -14,11 +17,46 @@ final class IndexSizes implements KeySizes {
 
   @Override
   public RangeSize of(byte[] from, byte[] to) {
-    Sum sum = new Sum();
-    if (!IndexView.isEmptyRange(from, to)) {
-      sum.add(view.root(), from, to);
+    return IndexView.isEmptyRange(from, to) ? RangeSize.EMPTY : size(view.root(), from, to);
+  }
+
+  private RangeSize size(Node node, byte[] from, byte[] to) {
+    RangeSize whole = from == null && to == null ? node.sizeAt(view.newest()) : null;
+    if (whole != null) {
+      return whole;
     }
-    return sum.size();
+    return switch (node) {
+      case StoredLeaf stored -> sizeInLeaf(stored.read(), from, to);
+      case Inner inner -> {
+        int first = from == null ? 0 : inner.childFor(from);
+        int last = to == null ? inner.size() - 1 : inner.childFor(to);
+        RangeSize sum = RangeSize.EMPTY;
+        for (int i = first; i <= last; i++) {
+          sum = sum.plus(size(inner.child(i), i == first ? from : null, i == last ? to : null));
+        }
+        yield sum;
+      }
+    };
+  }
+
+  private RangeSize sizeInLeaf(Leaf leaf, byte[] from, byte[] to) {
+    RevisionCursor at = new RevisionCursor();
+    RangeSize sum = RangeSize.EMPTY;
+    int end = to == null ? leaf.size() : leaf.lowerBound(to);
+    for (int i = from == null ? 0 : leaf.lowerBound(from); i < end; i++) {
+      leaf.revisions(i, at);
+      if (at.atMost(view.newest())) {
+        sum = sum.plus(sizeOfKey(at));
+      }
+    }
+    return sum;
+  }
+
+  /** Returns the size of a key as of the revision at which the cursor stands, and uses it up. */
+  private static RangeSize sizeOfKey(RevisionCursor at) {
+    int keys = at.tombstone() ? 0 : 1;
+    long live = at.tombstone() ? 0 : at.length();
+    return new RangeSize(keys, live, at.totalLength() - live);
   }
 
   @Override
@@ -26,16 +64,15 @@ final class IndexSizes implements KeySizes {
     return IndexView.isEmptyRange(from, to) ? 0 : heapBytes(view.root(), from, to);
   }
 
-  static long heapBytes(Node node, byte[] from, byte[] to) {
+  private static long heapBytes(Node node, byte[] from, byte[] to) {
     return switch (node) {
-      case Leaf leaf -> {
+      case StoredLeaf stored when from == null && to == null -> stored.heapBytes();
+      case StoredLeaf stored -> {
+        Leaf leaf = stored.read();
         int first = from == null ? 0 : leaf.lowerBound(from);
         int end = to == null ? leaf.size() : leaf.lowerBound(to);
-        long packed =
-            end - first == leaf.size()
-                ? leaf.heapBytes()
-                : leaf.heapBytes() * (end - first) / leaf.size();
-        yield packed + leaf.spilledBytes(first, end);
+        long packed = stored.heapBytes() - leaf.spilledBytes(0, leaf.size());
+        yield packed * (end - first) / Math.max(1, leaf.size()) + leaf.spilledBytes(first, end);
       }
       case Inner inner -> {
         int first = from == null ? 0 : inner.childFor(from);
@@ -55,28 +92,39 @@ final class IndexSizes implements KeySizes {
     return key == null || (from != null && Arrays.compareUnsigned(key, from) < 0) ? null : key;
   }
 
-  private static byte[] keyBefore(Node node, byte[] to) {
-    return switch (node) {
-      case Leaf leaf -> {
+  private byte[] keyBefore(Node node, byte[] to) {
+    byte[] key = null;
+    switch (node) {
+      case StoredLeaf stored -> {
+        Leaf leaf = stored.read();
+        RevisionCursor at = new RevisionCursor();
         int end = to == null ? leaf.size() : leaf.lowerBound(to);
-        yield end == 0 ? null : leaf.keyAt(end - 1);
+        for (int i = end - 1; key == null && i >= 0; i--) {
+          leaf.revisions(i, at);
+          key = at.atMost(view.newest()) ? leaf.keyAt(i) : null;
+        }
       }
       case Inner inner -> {
-        int slot = to == null ? inner.size() - 1 : inner.childFor(to);
-        byte[] key = keyBefore(inner.child(slot), to);
-        yield key == null && slot > 0 ? keyBefore(inner.child(slot - 1), null) : key;
+        int last = to == null ? inner.size() - 1 : inner.childFor(to);
+        for (int i = last; key == null && i >= 0; i--) {
+          key = keyBefore(inner.child(i), to);
+        }
       }
-    };
+    }
+    return key;
   }
 
   @Override
   public Cursor keys(byte[] from, byte[] to) {
     Scan scan = view.scan(from, to);
-    RevisionCursor revisions = new RevisionCursor();
+    RevisionCursor at = new RevisionCursor();
     return new Cursor() {
+      private RangeSize size;
+
       @Override
       public boolean next() {
-        return scan.next();
+        size = scan.next(view.newest(), at) ? sizeOfKey(at) : null;
+        return size != null;
       }
 
       @Override
@@ -86,74 +134,8 @@ final class IndexSizes implements KeySizes {
 
       @Override
       public RangeSize size() {
-        scan.revisions(revisions);
-        revisions.next();
-        int keys = revisions.tombstone() ? 0 : 1;
-        long live = revisions.tombstone() ? 0 : revisions.length();
-        return new RangeSize(keys, live, revisions.totalLength() - live);
+        return size;
       }
     };
-  }
-
-  private static final class Sum {
-    private final RevisionCursor cursor = new RevisionCursor();
-    private long keys;
-    private long liveBytes;
-    private long storedBytes;
-
-    void add(Node node, byte[] from, byte[] to) {
-      switch (node) {
-        case Leaf leaf -> addKeys(leaf, from, to);
-        case Inner inner -> addChildren(inner, from, to);
-      }
-    }
-
-    private void addChildren(Inner inner, byte[] from, byte[] to) {
-      int first = from == null ? 0 : inner.childFor(from);
-      int last = to == null ? inner.size() - 1 : inner.childFor(to);
-      for (int i = first; i <= last; i++) {
-        byte[] childFrom = i == first ? from : null;
-        byte[] childTo = i == last ? to : null;
-        Node child = inner.child(i);
-        if (childFrom == null && childTo == null) {
-          keys += inner.liveOf(i);
-          liveBytes += child.liveBytes();
-          storedBytes += child.storedBytes();
-        } else {
-          add(child, childFrom, childTo);
-        }
-      }
-    }
-
-    private void addKeys(Leaf leaf, byte[] from, byte[] to) {
-      int first = from == null ? 0 : leaf.lowerBound(from);
-      int end = to == null ? leaf.size() : leaf.lowerBound(to);
-      if (end - first <= leaf.size() / 2) {
-        addKeys(leaf, first, end, 1);
-        return;
-      }
-      // Fewer keys lie outside the range than inside.
-      keys += leaf.live();
-      liveBytes += leaf.liveBytes();
-      storedBytes += leaf.storedBytes();
-      addKeys(leaf, 0, first, -1);
-      addKeys(leaf, end, leaf.size(), -1);
-    }
-
-    private void addKeys(Leaf leaf, int first, int end, long sign) {
-      for (int i = first; i < end; i++) {
-        leaf.revisions(i, cursor);
-        cursor.next();
-        if (!cursor.tombstone()) {
-          keys += sign;
-          liveBytes += sign * cursor.length();
-        }
-        storedBytes += sign * cursor.totalLength();
-      }
-    }
-
-    RangeSize size() {
-      return new RangeSize(keys, liveBytes, storedBytes - liveBytes);
-    }
   }
 }

@@ -6,16 +6,20 @@ import java.util.Arrays;
 /**
  * One state of the index. Ranges are {@code [from, to)} with null for an open end; revisions are main revisions, and one at or above the newest means the
  * present.
+ *
+ * <p>The view shares its nodes with the writer, which adds later revisions to them. Every read therefore stops at the newest revision of this state.
  */
 public final class IndexView {
   private final Node root;
   private final int height;
   private final long live;
+  private final long newest;
 
-  IndexView(Node root, int height, long live) {
+  IndexView(Node root, int height) {
     this.root = root;
     this.height = height;
-    this.live = live;
+    this.live = root.live();
+    this.newest = root.newest();
   }
 
   /** Keys whose newest revision is a put. */
@@ -34,28 +38,23 @@ public final class IndexView {
     while (node instanceof Inner inner) {
       node = inner.child(inner.childFor(key));
     }
-    Leaf leaf = (Leaf) node;
+    Leaf leaf = ((StoredLeaf) node).read();
     int position = leaf.find(key);
     if (position < 0) {
       return false;
     }
     leaf.revisions(position, at);
-    return at.atMost(revision);
+    return at.atMost(Math.min(revision, newest));
   }
 
   /** Number of keys in a range that are live at a revision. */
   public long count(byte[] from, byte[] to, long revision) {
-    return new Counter(revision).count(this, from, to);
+    return new Counter(Math.min(revision, newest)).count(this, from, to);
   }
 
   /** The sizes of the newest state that this index holds. */
   public KeySizes sizes() {
     return new IndexSizes(this);
-  }
-
-  /** Estimates the heap that the index takes; visits every leaf. */
-  public long heapBytes() {
-    return IndexSizes.heapBytes(root, null, null);
   }
 
   public Scan scan(byte[] from, byte[] to) {
@@ -64,6 +63,10 @@ public final class IndexView {
 
   Node root() {
     return root;
+  }
+
+  long newest() {
+    return newest;
   }
 
   int height() {

@@ -6,44 +6,59 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 
 /**
- * The writer's side of the index: a B+tree of which published roots never change. One thread at a time.
+ * The writer's side of the index: a B+tree whose views keep their structure and ignore later revisions. One thread at a time.
  *
  * <ol>
  *   <li>{@link #seek} descends to a key and remembers the path.
- *   <li>{@link #add} replaces the leaf by a copy with the revision, and changes counts along the path: in place in nodes that were copied since the last
- *       {@link #publish} (they are private to the running batch), else in a copy.
- *   <li>{@link #publish} hands out the root and ends the batch, so that everything reachable from it stays as it is.
+ *   <li>{@link #add} writes the revision into the leaf, and changes the sums along the path, all in place.
+ *   <li>A split, a compaction and a truncation instead replace leaves and the paths to them, because older views need the keys and revisions that they remove.
  * </ol>
  */
 public final class KeyIndex {
   private static final int MAX_HEIGHT = 16;
 
+  private final Blocks blocks = new Blocks();
   private Node root;
   /** Inner levels above the leaves. */
   private int height;
 
-  private long live;
   private long liveKeyBytes;
   private int longestKeyBytes;
-  private long grownBytes;
-  private long edit = 1;
+  private long heapBytes;
+
+  /** Counts the slices that have changed the tree. Each may have given the key range of a removed leaf to its neighbour. */
+  private int generation;
 
   private final Inner[] path = new Inner[MAX_HEIGHT];
   private final int[] slots = new int[MAX_HEIGHT];
   private byte[] soughtKey;
+  private StoredLeaf stored;
   private Leaf leaf;
   private int position;
 
   public KeyIndex() {
-    this(Leaf.EMPTY, 0, 0, 0);
+    root = store(Leaf.EMPTY);
   }
 
-  KeyIndex(Node root, int height, long liveKeyBytes, int longestKeyBytes) {
-    this.liveKeyBytes = liveKeyBytes;
-    this.longestKeyBytes = longestKeyBytes;
-    this.root = root;
-    this.height = height;
-    this.live = root.live();
+  /** Replaces the empty tree by one whose leaves were stored in this index. */
+  void adopt(Node builtRoot, int builtHeight, long keyBytes, int longest) {
+    retire((StoredLeaf) root);
+    root = builtRoot;
+    height = builtHeight;
+    liveKeyBytes = keyBytes;
+    longestKeyBytes = longest;
+  }
+
+  StoredLeaf store(Leaf content) {
+    StoredLeaf created = new StoredLeaf(blocks, generation, content);
+    heapBytes += created.heapBytes();
+    return created;
+  }
+
+  /** Each leaf that leaves the tree must pass here, or its blocks are lost. */
+  void retire(StoredLeaf removed) {
+    heapBytes -= removed.heapBytes();
+    removed.retire();
   }
 
   /**
@@ -61,7 +76,8 @@ public final class KeyIndex {
       slots[level] = slot;
       node = inner.child(slot);
     }
-    leaf = (Leaf) node;
+    stored = (StoredLeaf) node;
+    leaf = stored.read();
     soughtKey = key;
     position = leaf.find(key);
     if (position < 0) {
@@ -87,19 +103,25 @@ public final class KeyIndex {
             : leaf.withKey(-position - 1, soughtKey, main, sub, tombstone, recordBytes);
     liveKeyBytes += (next.live() - leaf.live()) * soughtKey.length;
     longestKeyBytes = Math.max(longestKeyBytes, soughtKey.length);
-    grownBytes += spilledBytesAdded(next);
-    replaceSought(next, main);
+    replaceSought(next);
   }
 
-  private void replaceSought(Leaf next, long main) {
-    int delta = (int) (next.live() - leaf.live());
-    live += delta;
-    grownBytes += next.heapBytes() - leaf.heapBytes();
+  private void replaceSought(Leaf next) {
+    boolean appended = -position - 1 == leaf.size();
     if (next.oversized()) {
-      boolean appended = -position - 1 == leaf.size();
+      retire(stored);
       split(next, appended);
+    } else if ((appended || position == -1) && stored.generation() != generation) {
+      // In an older view, a key beyond those of this leaf may belong to a neighbour that has been removed since.
+      retire(stored);
+      replace(height - 1, store(next));
     } else {
-      replace(height - 1, next, leaf, delta, main);
+      heapBytes -= stored.heapBytes();
+      stored.write(next);
+      heapBytes += stored.heapBytes();
+      for (int level = 0; level < height; level++) {
+        path[level].add(next.live() - leaf.live(), next.liveBytes() - leaf.liveBytes(), next.storedBytes() - leaf.storedBytes(), next.newest());
+      }
     }
     leaf = null;
     soughtKey = null;
@@ -122,34 +144,20 @@ public final class KeyIndex {
           builder.addFrom(leaf, i);
         }
       }
-      Leaf next = builder.build();
-      grownBytes += next.spilledBytes() - leaf.spilledBytes();
-      replaceSought(next, first.main());
+      replaceSought(builder.build());
     }
   }
 
-  private long spilledBytesAdded(Leaf next) {
-    if (position < 0 || next.spilled(position) == null) {
-      return 0;
-    }
-    return (long) Leaf.SPILLED_REVISION_BYTES * (leaf.spilled(position) == null ? next.spilled(position).size() : 1);
+  /** Estimates the heap that the index takes, without what only older views hold. */
+  public long heapBytes() {
+    return heapBytes;
   }
 
-  /** By how much {@link #add} has raised {@link IndexView#heapBytes} since this index was built. */
-  public long grownBytes() {
-    return grownBytes;
-  }
-
-  /** Puts a node below the path's given level, and corrects that and all levels above. */
-  private void replace(int fromLevel, Node child, Node replaced, int delta, long main) {
-    long liveBytes = child.liveBytes() - replaced.liveBytes();
-    long storedBytes = child.storedBytes() - replaced.storedBytes();
+  /** Puts a node below the path's given level, in copies of that and all levels above. */
+  private void replace(int fromLevel, Node child) {
     Node below = child;
     for (int level = fromLevel; level >= 0; level--) {
-      Inner node = path[level].editable(edit);
-      node.set(slots[level], below, delta, main);
-      node.addBytes(liveBytes, storedBytes);
-      below = node;
+      below = path[level].withChild(slots[level], below);
     }
     root = below;
   }
@@ -158,27 +166,22 @@ public final class KeyIndex {
     int cut = appended ? full.size() - 1 : full.size() / 2;
     LeafBuilder builder = new LeafBuilder();
     builder.addAll(full, 0, cut);
-    Leaf lower = builder.build();
+    Node left = store(builder.build());
     builder.addAll(full, cut, full.size());
-    Leaf upper = builder.build();
-    grownBytes += lower.heapBytes() + upper.heapBytes() - full.heapBytes();
-    Node left = lower;
-    Node right = upper;
+    Node right = store(builder.build());
     byte[] separator = separator(full.keyAt(cut - 1), full.keyAt(cut));
     for (int level = height - 1; level >= 0; level--) {
-      Inner grown = path[level].withSplit(edit, slots[level], left, separator, right);
+      Inner grown = path[level].withSplit(slots[level], left, separator, right);
       if (grown.size() <= Inner.FANOUT) {
-        // Counts above change by what the pair has more than the one child had.
-        int delta = (int) (grown.live() - path[level].live());
-        replace(level - 1, grown, path[level], delta, grown.newest());
+        replace(level - 1, grown);
         return;
       }
       int middle = slots[level] == grown.size() - 2 ? grown.size() - 2 : grown.size() / 2;
       separator = grown.separator(middle);
-      left = grown.part(edit, 0, middle);
-      right = grown.part(edit, middle, grown.size());
+      left = grown.part(0, middle);
+      right = grown.part(middle, grown.size());
     }
-    root = Inner.of(edit, List.of(left, right), Arrays.asList(null, separator));
+    root = Inner.of(List.of(left, right), Arrays.asList(null, separator));
     height++;
   }
 
@@ -187,21 +190,14 @@ public final class KeyIndex {
     return Arrays.copyOf(high, Bytes.commonPrefix(low, high) + 1);
   }
 
-  /** The present state for reading before the next change; not to be kept. */
+  /** The present state. A view that is taken between two changes of one main revision may also show its later changes. */
   public IndexView current() {
-    return new IndexView(root, height, live);
-  }
-
-  /** The present state, for keeping: no later change touches it. */
-  public IndexView publish() {
-    edit++;
-    leaf = null;
-    return current();
+    return new IndexView(root, height);
   }
 
   /** Keys whose newest revision is a put. */
   public long live() {
-    return live;
+    return root.live();
   }
 
   /** The sum of the lengths of the live keys. */
@@ -223,12 +219,22 @@ public final class KeyIndex {
    * @return where to go on, null when the pass is complete
    */
   public byte[] compact(byte[] from, long floor, DropSink sink) {
-    return prune(from, before -> before.compact(floor, sink));
+    return prune(from, before -> before.plain() ? before : pruned(before, content -> content.compact(floor, sink)));
   }
 
   /** One slice of a pass that removes all revisions above the given one. The slices are those of {@link #compact}. */
   public byte[] truncate(byte[] from, long revision) {
-    return prune(from, before -> before.newest() <= revision ? before : truncated(before, revision));
+    return prune(from, before -> before.newest() <= revision ? before : pruned(before, content -> truncated(content, revision)));
+  }
+
+  private StoredLeaf pruned(StoredLeaf before, UnaryOperator<Leaf> change) {
+    Leaf content = before.read();
+    Leaf after = change.apply(content);
+    if (after == content) {
+      return before;
+    }
+    retire(before);
+    return after == null ? null : store(after);
   }
 
   private Leaf truncated(Leaf before, long revision) {
@@ -241,8 +247,6 @@ public final class KeyIndex {
   }
 
   private void count(Leaf counted, int sign) {
-    live += sign * counted.live();
-    grownBytes += sign * (counted.heapBytes() + counted.spilledBytes());
     for (int i = 0; i < counted.size(); i++) {
       int keyBytes = counted.liveNewest(i) ? counted.keyAt(i).length : 0;
       liveKeyBytes += (long) sign * keyBytes;
@@ -250,11 +254,14 @@ public final class KeyIndex {
     }
   }
 
-  private byte[] prune(byte[] from, UnaryOperator<Leaf> leaves) {
-    Compaction slice = new Compaction(edit, from, leaves);
+  private byte[] prune(byte[] from, UnaryOperator<StoredLeaf> leaves) {
+    Compaction slice = new Compaction(this, from, leaves);
     Node next = slice.run(root, height);
     leaf = null;
-    root = next == null ? Leaf.EMPTY : next;
+    // The path would keep the whole former tree on the heap until the next write.
+    Arrays.fill(path, null);
+    generation += next == root ? 0 : 1;
+    root = next == null ? store(Leaf.EMPTY) : next;
     height = next == null ? 0 : height;
     while (root instanceof Inner inner && inner.size() == 1) {
       root = inner.child(0);

@@ -4,31 +4,24 @@ import io.kvorum.mvcc.KeyValueCodec;
 import java.util.Arrays;
 
 /**
- * Some tens of keys with their revisions, packed; immutable.
+ * The content of a {@link StoredLeaf} at one time: some tens of keys with their revisions, packed; immutable.
  *
- * <p>Of each key the part that all keys of the leaf share ({@code prefix}) is stored once; the next eight bytes are in {@code heads}, which the search
- * compares as unsigned numbers; entry i of {@code data} holds varint(length behind the prefix), the bytes behind the head, and the packed revision list
- * (none when the key's revisions are spilled).
+ * <p>Of each key the part that all keys of the leaf share ({@code prefix}) is stored once. An entry of {@code data} holds varint(length behind the prefix),
+ * those bytes, one byte with the length of the packed revision list, and that list (none when the key's revisions are spilled).
  */
-final class Leaf extends Node {
+final class Leaf {
   static final int MAX_KEYS = 64;
   static final int MAX_BYTES = 12 << 10;
 
-  /** A long and two ints, in arrays that are two thirds full on average. */
-  static final int SPILLED_REVISION_BYTES = 24;
-
-  private static final int OVERHEAD_BYTES = 216;
-  private static final int KEY_OVERHEAD_BYTES = Long.BYTES + Character.BYTES;
-
-  static final Leaf EMPTY = new Leaf(Bytes.EMPTY, new long[0], new Ends(new char[0], null), Bytes.EMPTY, null, new Sums(0, 0, 0), 0, true);
+  static final Leaf EMPTY = new Leaf(Bytes.EMPTY, 0, Bytes.EMPTY, null, new Sums(0, 0, 0), 0, true);
 
   private final byte[] prefix;
-  private final long[] heads;
-  /** Where each entry ends in data; one of the two is null. */
-  private final char[] ends;
-
-  private final int[] wideEnds;
+  private final int size;
   private final byte[] data;
+
+  /** Where each entry begins in data, and then the end of data. */
+  private final int[] starts;
+
   /** Null, or per entry the spilled revisions or null. */
   private final History[] spill;
 
@@ -42,11 +35,9 @@ final class Leaf extends Node {
    * @param newest highest main revision
    * @param plain each key has exactly one revision, a put: nothing here can ever be compacted
    */
-  Leaf(byte[] prefix, long[] heads, Ends ends, byte[] data, History[] spill, Sums sums, long newest, boolean plain) {
+  Leaf(byte[] prefix, int size, byte[] data, History[] spill, Sums sums, long newest, boolean plain) {
     this.prefix = prefix;
-    this.heads = heads;
-    this.ends = ends.narrow;
-    this.wideEnds = ends.wide;
+    this.size = size;
     this.data = data;
     this.spill = spill;
     this.live = sums.live;
@@ -54,45 +45,32 @@ final class Leaf extends Node {
     this.storedBytes = sums.storedBytes;
     this.newest = newest;
     this.plain = plain;
+    this.starts = new int[size + 1];
+    for (int i = 0; i < size; i++) {
+      int list = listStart(i);
+      starts[i + 1] = list + data[list - 1];
+    }
   }
 
   /** As {@link Node} defines them. */
   record Sums(int live, long liveBytes, long storedBytes) {}
 
-  /** Ends of entries, in two bytes each where the data is short enough. */
-  record Ends(char[] narrow, int[] wide) {
-    static Ends of(int[] ends) {
-      if (ends.length == 0 || ends[ends.length - 1] > Character.MAX_VALUE) {
-        return new Ends(null, ends);
-      }
-      char[] narrow = new char[ends.length];
-      for (int i = 0; i < ends.length; i++) {
-        narrow[i] = (char) ends[i];
-      }
-      return new Ends(narrow, null);
-    }
-  }
-
   int size() {
-    return heads.length;
+    return size;
   }
 
-  @Override
   long live() {
     return live;
   }
 
-  @Override
   long liveBytes() {
     return liveBytes;
   }
 
-  @Override
   long storedBytes() {
     return storedBytes;
   }
 
-  @Override
   long newest() {
     return newest;
   }
@@ -105,27 +83,17 @@ final class Leaf extends Node {
     return data.length;
   }
 
-  /** Estimates the heap of this leaf and of its place in its parent, without spilled revisions. */
-  long heapBytes() {
-    return OVERHEAD_BYTES + prefix.length + (long) KEY_OVERHEAD_BYTES * heads.length + data.length;
-  }
-
-  /** Estimates the heap of the spilled revisions. */
-  long spilledBytes() {
-    return spilledBytes(0, size());
-  }
-
-  /** The same for the keys from one position to before another. */
+  /** Estimates the heap of the spilled revisions of the keys from one position to before another. */
   long spilledBytes(int first, int end) {
     long bytes = 0;
     for (int i = first; spill != null && i < end; i++) {
-      bytes += spill[i] == null ? 0 : (long) SPILLED_REVISION_BYTES * spill[i].size();
+      bytes += spill[i] == null ? 0 : spill[i].heapBytes();
     }
     return bytes;
   }
 
   boolean oversized() {
-    return heads.length > MAX_KEYS || heads.length > 1 && data.length > MAX_BYTES;
+    return size > MAX_KEYS || size > 1 && data.length > MAX_BYTES;
   }
 
   /** Position of a key, or -(position where it belongs) - 1. */
@@ -133,17 +101,15 @@ final class Leaf extends Node {
     int shared = prefix.length;
     int order = Arrays.compareUnsigned(key, 0, Math.min(key.length, shared), prefix, 0, shared);
     if (order != 0) {
-      return order < 0 ? -1 : -heads.length - 1;
+      return order < 0 ? -1 : -size - 1;
     }
-    long head = Bytes.head(key, shared);
     int low = 0;
-    int high = heads.length - 1;
+    int high = size - 1;
     while (low <= high) {
       int middle = (low + high) >>> 1;
-      int c = Long.compareUnsigned(heads[middle], head);
-      if (c == 0) {
-        c = compareBehindHead(middle, key);
-      }
+      int length = suffixLength(middle);
+      int suffix = start(middle) + KeyValueCodec.varintSize(length);
+      int c = Arrays.compareUnsigned(data, suffix, suffix + length, key, shared, key.length);
       if (c == 0) {
         return middle;
       } else if (c < 0) {
@@ -161,22 +127,10 @@ final class Leaf extends Node {
     return at >= 0 ? at : -at - 1;
   }
 
-  private int compareBehindHead(int i, byte[] key) {
-    int length = suffixLength(i);
-    int other = key.length - prefix.length;
-    if (length <= Long.BYTES || other <= Long.BYTES) {
-      return Integer.compare(length, other);
-    }
-    int tail = start(i) + KeyValueCodec.varintSize(length);
-    return Arrays.compareUnsigned(data, tail, tail + length - Long.BYTES, key, prefix.length + Long.BYTES, key.length);
-  }
-
   byte[] keyAt(int i) {
     int length = suffixLength(i);
     byte[] key = Arrays.copyOf(prefix, prefix.length + length);
-    int head = Math.min(length, Long.BYTES);
-    Bytes.writeHead(heads[i], key, prefix.length, head);
-    System.arraycopy(data, start(i) + KeyValueCodec.varintSize(length), key, prefix.length + head, length - head);
+    System.arraycopy(data, start(i) + KeyValueCodec.varintSize(length), key, prefix.length, length);
     return key;
   }
 
@@ -191,7 +145,7 @@ final class Leaf extends Node {
 
   /** Whether the newest revision of a key is a put. */
   boolean liveNewest(int i) {
-    if (live == heads.length) {
+    if (live == size) {
       return true;
     }
     if (spill != null && spill[i] != null) {
@@ -211,18 +165,19 @@ final class Leaf extends Node {
     if (spill != null && spill[i] != null) {
       History[] nextSpill = spill.clone();
       nextSpill[i] = spill[i].append(main, sub, tombstone, recordBytes);
-      return new Leaf(prefix, heads, new Ends(ends, wideEnds), data, nextSpill, sums, main, false);
+      return new Leaf(prefix, size, data, nextSpill, sums, main, false);
     }
     byte[] list = RevisionList.prepend(data, listStart, end(i), main, sub, tombstone, recordBytes);
     History[] nextSpill = spill;
     if (list.length > RevisionList.MAX_PACKED_BYTES) {
       cursor.packed(list, 0, list.length);
-      nextSpill = spill == null ? new History[heads.length] : spill.clone();
+      nextSpill = spill == null ? new History[size] : spill.clone();
       nextSpill[i] = History.of(cursor);
       list = Bytes.EMPTY;
     }
     byte[] nextData = splice(listStart, end(i), list);
-    return new Leaf(prefix, heads, shifted(i, nextData.length - data.length), nextData, nextSpill, sums, main, false);
+    nextData[listStart - 1] = (byte) list.length;
+    return new Leaf(prefix, size, nextData, nextSpill, sums, main, false);
   }
 
   private Sums sumsWith(int replacedKeys, int replacedBytes, boolean tombstone, int recordBytes) {
@@ -233,45 +188,45 @@ final class Leaf extends Node {
   Leaf withKey(int i, byte[] key, long main, int sub, boolean tombstone, int recordBytes) {
     byte[] list = RevisionList.single(main, sub, tombstone, recordBytes);
     int shared = prefix.length;
-    if (heads.length == 0 || Arrays.mismatch(key, 0, Math.min(key.length, shared), prefix, 0, shared) >= 0) {
+    if (size == 0 || Arrays.mismatch(key, 0, Math.min(key.length, shared), prefix, 0, shared) >= 0) {
       LeafBuilder builder = new LeafBuilder();
       builder.addAll(this, 0, i);
       builder.add(key, list, 0, list.length, null);
-      builder.addAll(this, i, heads.length);
+      builder.addAll(this, i, size);
       return builder.build();
     }
-    int n = heads.length;
-    int length = key.length - shared;
-    int tail = Math.max(0, length - Long.BYTES);
-    byte[] entry = new byte[KeyValueCodec.varintSize(length) + tail + list.length];
-    int at = KeyValueCodec.writeVarint(entry, 0, length);
-    System.arraycopy(key, key.length - tail, entry, at, tail);
-    System.arraycopy(list, 0, entry, at + tail, list.length);
-    long[] nextHeads = new long[n + 1];
-    System.arraycopy(heads, 0, nextHeads, 0, i);
-    nextHeads[i] = Bytes.head(key, shared);
-    System.arraycopy(heads, i, nextHeads, i + 1, n - i);
+    byte[] entry = new byte[entryBytes(key.length - shared, list.length)];
+    writeEntry(entry, 0, key, shared, list, 0, list.length);
     History[] nextSpill = null;
     if (spill != null) {
-      nextSpill = new History[n + 1];
+      nextSpill = new History[size + 1];
       System.arraycopy(spill, 0, nextSpill, 0, i);
-      System.arraycopy(spill, i, nextSpill, i + 1, n - i);
+      System.arraycopy(spill, i, nextSpill, i + 1, size - i);
     }
-    int start = start(i);
-    byte[] nextData = splice(start, start, entry);
-    return new Leaf(
-        prefix, nextHeads, inserted(i, start, entry.length), nextData, nextSpill, sumsWith(0, 0, tombstone, recordBytes), Math.max(newest, main), plain && !tombstone);
+    byte[] nextData = splice(start(i), start(i), entry);
+    return new Leaf(prefix, size + 1, nextData, nextSpill, sumsWith(0, 0, tombstone, recordBytes), Math.max(newest, main), plain && !tombstone);
+  }
+
+  static int entryBytes(int suffixBytes, int listBytes) {
+    return KeyValueCodec.varintSize(suffixBytes) + suffixBytes + 1 + listBytes;
+  }
+
+  /** Writes the entry of a key without its first {@code shared} bytes, and returns where it ends. */
+  static int writeEntry(byte[] out, int start, byte[] key, int shared, byte[] lists, int listStart, int listBytes) {
+    int at = KeyValueCodec.writeVarint(out, start, key.length - shared);
+    System.arraycopy(key, shared, out, at, key.length - shared);
+    at += key.length - shared;
+    out[at++] = (byte) listBytes;
+    System.arraycopy(lists, listStart, out, at, listBytes);
+    return at + listBytes;
   }
 
   /** A copy without what a compaction makes dead: this object when there is nothing, null when no key is left. */
   Leaf compact(long floor, DropSink sink) {
-    if (plain) {
-      return this;
-    }
     LeafBuilder builder = new LeafBuilder();
     RevisionCursor cursor = new RevisionCursor();
     boolean changed = false;
-    for (int i = 0; i < heads.length; i++) {
+    for (int i = 0; i < size; i++) {
       if (spill != null && spill[i] != null) {
         History after = spill[i].compact(floor, sink);
         changed |= after != spill[i];
@@ -299,7 +254,7 @@ final class Leaf extends Node {
   Leaf upTo(long revision) {
     LeafBuilder builder = new LeafBuilder();
     RevisionCursor cursor = new RevisionCursor();
-    for (int i = 0; i < heads.length; i++) {
+    for (int i = 0; i < size; i++) {
       revisions(i, cursor);
       History all = spilled(i) != null ? spilled(i) : History.of(cursor);
       History kept = History.empty();
@@ -317,21 +272,39 @@ final class Leaf extends Node {
     return spill == null ? null : spill[i];
   }
 
+  /** Returns a copy of the spilled revisions, in the given array if it has the right length; null if there are none. */
+  History[] spill(History[] reused) {
+    if (spill == null) {
+      return null;
+    }
+    History[] copy = reused != null && reused.length == size ? reused : new History[size];
+    System.arraycopy(spill, 0, copy, 0, size);
+    return copy;
+  }
+
+  byte[] prefix() {
+    return prefix;
+  }
+
   byte[] data() {
     return data;
   }
 
   int listStart(int i) {
+    int at = start(i);
+    if (data[at] >= 0) {
+      return at + 1 + data[at] + 1;
+    }
     int length = suffixLength(i);
-    return start(i) + KeyValueCodec.varintSize(length) + Math.max(0, length - Long.BYTES);
+    return at + KeyValueCodec.varintSize(length) + length + 1;
   }
 
   int end(int i) {
-    return ends != null ? ends[i] : wideEnds[i];
+    return starts[i + 1];
   }
 
   private int start(int i) {
-    return i == 0 ? 0 : end(i - 1);
+    return starts[i];
   }
 
   private int suffixLength(int i) {
@@ -354,41 +327,5 @@ final class Leaf extends Node {
     System.arraycopy(replacement, 0, out, from, replacement.length);
     System.arraycopy(data, to, out, from + replacement.length, data.length - to);
     return out;
-  }
-
-  private Ends shifted(int i, int by) {
-    if (by == 0) {
-      return new Ends(ends, wideEnds);
-    }
-    if (ends != null && data.length + by <= Character.MAX_VALUE) {
-      char[] next = ends.clone();
-      for (int k = i; k < next.length; k++) {
-        next[k] += (char) by;
-      }
-      return new Ends(next, null);
-    }
-    int[] next = new int[heads.length];
-    for (int k = 0; k < next.length; k++) {
-      next[k] = end(k) + (k >= i ? by : 0);
-    }
-    return Ends.of(next);
-  }
-
-  private Ends inserted(int i, int start, int length) {
-    int n = heads.length;
-    if (ends != null && data.length + length <= Character.MAX_VALUE) {
-      char[] next = new char[n + 1];
-      System.arraycopy(ends, 0, next, 0, i);
-      next[i] = (char) (start + length);
-      for (int k = i; k < n; k++) {
-        next[k + 1] = (char) (ends[k] + length);
-      }
-      return new Ends(next, null);
-    }
-    int[] next = new int[n + 1];
-    for (int k = 0; k <= n; k++) {
-      next[k] = k < i ? end(k) : k == i ? start + length : end(k - 1) + length;
-    }
-    return Ends.of(next);
   }
 }

@@ -1,7 +1,6 @@
 package io.kvorum.mvcc.index;
 
 import io.kvorum.mvcc.Change;
-import io.kvorum.mvcc.KeyValueCodec;
 import java.util.Arrays;
 
 /** Collects keys in order with their revision lists and packs them into a leaf. Reusable. */
@@ -88,17 +87,12 @@ final class LeafBuilder {
   Leaf build() {
     int shared = size == 1 ? keys[0].length : Bytes.commonPrefix(keys[0], keys[size - 1]);
     byte[] prefix = Arrays.copyOf(keys[0], shared);
-    long[] heads = new long[size];
-    int[] ends = new int[size];
     int total = 0;
     int listStart = 0;
     boolean spills = false;
     for (int i = 0; i < size; i++) {
-      int length = keys[i].length - shared;
-      heads[i] = Bytes.head(keys[i], shared);
-      total += KeyValueCodec.varintSize(length) + Math.max(0, length - Long.BYTES) + listEnds[i] - listStart;
+      total += Leaf.entryBytes(keys[i].length - shared, listEnds[i] - listStart);
       listStart = listEnds[i];
-      ends[i] = total;
       spills |= spill[i] != null;
     }
     byte[] data = new byte[total];
@@ -110,23 +104,17 @@ final class LeafBuilder {
     int at = 0;
     listStart = 0;
     for (int i = 0; i < size; i++) {
-      int length = keys[i].length - shared;
-      int tail = Math.max(0, length - Long.BYTES);
-      at = KeyValueCodec.writeVarint(data, at, length);
-      System.arraycopy(keys[i], keys[i].length - tail, data, at, tail);
-      at += tail;
-      System.arraycopy(lists, listStart, data, at, listEnds[i] - listStart);
-      place(i, data, at, ends[i]);
+      at = Leaf.writeEntry(data, at, keys[i], shared, lists, listStart, listEnds[i] - listStart);
+      place(i, lists, listStart, listEnds[i]);
       cursor.next();
       live += cursor.tombstone() ? 0 : 1;
       newest = Math.max(newest, cursor.main());
       liveBytes += cursor.tombstone() ? 0 : cursor.length();
-      plain &= !cursor.tombstone() && (spill[i] == null ? cursor.position() == ends[i] : spill[i].size() == 1);
+      plain &= !cursor.tombstone() && (spill[i] == null ? cursor.position() == listEnds[i] : spill[i].size() == 1);
       storedBytes += cursor.totalLength();
-      at = ends[i];
       listStart = listEnds[i];
     }
-    Leaf leaf = new Leaf(prefix, heads, Leaf.Ends.of(ends), data, spills ? Arrays.copyOf(spill, size) : null, new Leaf.Sums(live, liveBytes, storedBytes), newest, plain);
+    Leaf leaf = new Leaf(prefix, size, data, spills ? Arrays.copyOf(spill, size) : null, new Leaf.Sums(live, liveBytes, storedBytes), newest, plain);
     clear();
     return leaf;
   }

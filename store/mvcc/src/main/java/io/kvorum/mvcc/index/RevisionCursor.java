@@ -116,10 +116,14 @@ public final class RevisionCursor {
     return length;
   }
 
-  /** Bytes of the records of all the key's revisions. The cursor must stand at the newest one, and is used up. */
+  /** Bytes of the records of this revision and all older ones. The cursor is used up. */
   long totalLength() {
     if (history != null) {
-      return history.totalLength();
+      long total = history.totalLength();
+      for (int newer = slot + 1; newer < history.size(); newer++) {
+        total -= history.length(newer);
+      }
+      return total;
     }
     long total = length;
     while (next()) {

@@ -8,12 +8,20 @@ public final class Scan {
   private final Inner[] path;
   private final int[] slots;
   private final int height;
+  private final long newest;
+  private StoredLeaf stored;
   private Leaf leaf;
   private int position;
   private int end;
 
+  /** The leaf that was entered or asked for a deferred key last. */
+  private Copy recent;
+
+  private record Copy(StoredLeaf of, Leaf content) {}
+
   Scan(IndexView view, byte[] from, byte[] to) {
     this.to = to;
+    this.newest = view.newest();
     this.height = view.height();
     this.path = new Inner[height];
     this.slots = new int[height];
@@ -26,17 +34,19 @@ public final class Scan {
       slots[level] = from == null ? 0 : path[level].childFor(from);
       node = path[level].child(slots[level]);
     }
-    enter((Leaf) node);
+    enter((StoredLeaf) node);
     position = (from == null ? 0 : leaf.lowerBound(from)) - 1;
   }
 
-  /** Moves to the next key that has any revision. */
-  public boolean next() {
+  /** Moves to the next key that has a revision at or below the given one, and puts the cursor at the newest of those. */
+  boolean next(long revision, RevisionCursor at) {
     while (leaf != null) {
       if (++position < end) {
-        return true;
-      }
-      if (end < leaf.size()) {
+        leaf.revisions(position, at);
+        if (at.atMost(Math.min(revision, newest))) {
+          return true;
+        }
+      } else if (end < leaf.size()) {
         leaf = null;
       } else {
         advance();
@@ -51,9 +61,8 @@ public final class Scan {
    * @param at stands at the key's revision then
    */
   public boolean nextLive(long revision, RevisionCursor at) {
-    while (next()) {
-      leaf.revisions(position, at);
-      if (at.atMost(revision) && !at.tombstone()) {
+    while (next(revision, at)) {
+      if (!at.tombstone()) {
         return true;
       }
     }
@@ -64,22 +73,43 @@ public final class Scan {
     return leaf.keyAt(position);
   }
 
-  /** Returns the current key when asked, even after the scan has moved on or the index has changed, because leaves are immutable. */
-  public Supplier<byte[]> deferredKey() {
-    Leaf current = leaf;
+  /**
+   * Returns the current key when asked, even after the scan has moved on or the index has changed. It holds no copy of the leaf, because no budget counts that.
+   *
+   * @param at stands at a revision of the key
+   */
+  public Supplier<byte[]> deferredKey(RevisionCursor at) {
+    StoredLeaf current = stored;
     int slot = position;
-    return () -> current.keyAt(slot);
+    long main = at.main();
+    int sub = at.sub();
+    return () -> keyOf(current, slot, main, sub);
   }
 
-  /** Puts a cursor before the newest revision of the key. */
-  public void revisions(RevisionCursor into) {
-    leaf.revisions(position, into);
+  /** A stored leaf only gains keys and revisions, so the key is at its former position or behind it. */
+  private byte[] keyOf(StoredLeaf source, int formerPosition, long main, int sub) {
+    Copy copy = recent;
+    if (copy.of != source) {
+      copy = new Copy(source, source.read());
+      recent = copy;
+    }
+    RevisionCursor at = new RevisionCursor();
+    for (int i = formerPosition; ; i++) {
+      copy.content.revisions(i, at);
+      for (boolean more = at.atMost(main); more && at.main() == main; more = at.next()) {
+        if (at.sub() == sub) {
+          return copy.content.keyAt(i);
+        }
+      }
+    }
   }
 
-  private void enter(Leaf next) {
-    leaf = next;
+  private void enter(StoredLeaf next) {
+    stored = next;
+    leaf = next.read();
+    recent = new Copy(next, leaf);
     position = -1;
-    end = to == null ? next.size() : next.lowerBound(to);
+    end = to == null ? leaf.size() : leaf.lowerBound(to);
   }
 
   private void advance() {
@@ -98,6 +128,6 @@ public final class Scan {
       slots[below] = 0;
       node = path[below].child(0);
     }
-    enter((Leaf) node);
+    enter((StoredLeaf) node);
   }
 }

@@ -171,7 +171,6 @@ final class Compactor implements AutoCloseable {
         RevisionLog.Progress progress = new RevisionLog.Progress(number, died, 0);
         hashes.take(pinned, earlierFloor, progress, () -> closed || generation != store.generation());
         store.indexed(pinned.floor(), progress, generation);
-        store.measureIndex();
       }
     } finally {
       pinned.release();

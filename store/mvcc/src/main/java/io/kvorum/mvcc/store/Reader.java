@@ -105,7 +105,7 @@ final class Reader {
   }
 
   private Record existing(RevisionCursor at, Scan scan) {
-    return existing(at).withKey(scan.deferredKey());
+    return existing(at).withKey(scan.deferredKey(at));
   }
 
   private Record existing(RevisionCursor at) {

@@ -39,13 +39,13 @@ import java.util.function.Consumer;
  * The store over a revision log.
  *
  * <p>The apply thread alone changes keys, revision and floor. It shares the index with the compactor under one lock, held for a transaction or a publish, so
- * never across a thread hop. Readers take neither: they pin the published view.
+ * never across a thread hop. Readers do not take it: they pin the published view.
  */
 public final class VersionedStore implements MvccStore {
   private static final long FIRST_REVISION = 1;
   private static final long NEVER_COMPACTED = -1;
 
-  /** Each change may copy a leaf of the index while the published view holds the original. Without this bound a large delete would double the index. */
+  /** Each change may split a leaf of the index while the published view holds the original. Without this bound a large batch could double the index. */
   private static final int UNPUBLISHED_INDEX_CHANGES_MAX = 1_024;
 
   /** Dead records that are collected while the index is built, before their bytes are added up. */
@@ -87,8 +87,8 @@ public final class VersionedStore implements MvccStore {
   private boolean inTransaction;
   private int changesSinceIndexPublished;
 
-  /** The heap of the index when it was last measured, less what it had grown by until then. */
-  private long indexBaseBytes;
+  /** What the running compaction pass has removed from the index. Its view holds that heap until the pass ends. */
+  private long compactedIndexBytes;
 
   private long leasedKeyBytes;
   private volatile long heapBytes;
@@ -210,7 +210,7 @@ public final class VersionedStore implements MvccStore {
       compactor.request();
     }
     inUseBytes.set(log.sizeBytes() - deadBytes.get() - dead.takeBytes(view));
-    indexBaseBytes = index.current().heapBytes();
+    compactedIndexBytes = 0;
     leasedKeyBytes = leased.heapBytes();
     updateHeapBytes();
     try {
@@ -219,7 +219,7 @@ public final class VersionedStore implements MvccStore {
       view.close();
       throw e;
     }
-    swap(new StoreView(index.publish(), view, revision, floor));
+    swap(new StoreView(index.current(), view, revision, floor));
     compactor.start();
   }
 
@@ -254,7 +254,7 @@ public final class VersionedStore implements MvccStore {
     inUseBytes.addAndGet(bytes);
     if (++changesSinceIndexPublished >= UNPUBLISHED_INDEX_CHANGES_MAX) {
       changesSinceIndexPublished = 0;
-      published.advanceIndex(index.publish());
+      published.advanceIndex(index.current());
     }
   }
 
@@ -281,7 +281,7 @@ public final class VersionedStore implements MvccStore {
     byte[] next = null;
     do {
       next = index.truncate(next, revision);
-      published.advanceIndex(index.publish());
+      published.advanceIndex(index.current());
     } while (next != null);
     records.release();
     // The truncation has abandoned any rewrite, and the published view still pins the removed files.
@@ -295,32 +295,7 @@ public final class VersionedStore implements MvccStore {
   }
 
   private void updateHeapBytes() {
-    heapBytes = indexBaseBytes + index.grownBytes() + leasedKeyBytes;
-  }
-
-  /** Measures the index after a compaction, without holding up writes. */
-  void measureIndex() {
-    KeyIndex measured;
-    IndexView keys;
-    long grownBefore;
-    writer.lock();
-    try {
-      measured = index;
-      keys = index.publish();
-      grownBefore = index.grownBytes();
-    } finally {
-      writer.unlock();
-    }
-    long bytes = keys.heapBytes();
-    writer.lock();
-    try {
-      if (measured == index) {
-        indexBaseBytes = bytes - grownBefore;
-        updateHeapBytes();
-      }
-    } finally {
-      writer.unlock();
-    }
+    heapBytes = index.heapBytes() + compactedIndexBytes + leasedKeyBytes;
   }
 
   @Override
@@ -377,7 +352,7 @@ public final class VersionedStore implements MvccStore {
     writer.lock();
     try {
       unpublished = false;
-      swap(new StoreView(index.publish(), log.view(), revision, floor));
+      swap(new StoreView(index.current(), log.view(), revision, floor));
     } finally {
       writer.unlock();
     }
@@ -391,7 +366,7 @@ public final class VersionedStore implements MvccStore {
     writer.lock();
     try {
       if (!unpublished && !abandoned && published != null) {
-        swap(new StoreView(index.publish(), log.view(), revision, floor));
+        swap(new StoreView(index.current(), log.view(), revision, floor));
       }
     } finally {
       writer.unlock();
@@ -471,7 +446,10 @@ public final class VersionedStore implements MvccStore {
   byte[] compactIndex(byte[] from, long at, DropSink sink, long passGeneration) {
     writer.lock();
     try {
-      return passGeneration == generation ? index.compact(from, at, sink) : null;
+      long before = index.heapBytes();
+      byte[] next = passGeneration == generation ? index.compact(from, at, sink) : null;
+      compactedIndexBytes += before - index.heapBytes();
+      return next;
     } finally {
       writer.unlock();
     }
@@ -511,6 +489,8 @@ public final class VersionedStore implements MvccStore {
       if (passGeneration == generation) {
         indexedFloor = at;
         indexedPass = pass;
+        compactedIndexBytes = 0;
+        updateHeapBytes();
       }
     } finally {
       writer.unlock();

@@ -22,7 +22,7 @@ class CounterTest {
       builder.add(key(i), i + 2, 0, false, 100);
     }
     KeyIndex index = builder.build();
-    IndexView view = index.publish();
+    IndexView view = index.current();
     int newest = KEYS + 1;
     for (int i = 0; i < 200; i++) {
       int from = i * 2_417;
@@ -41,7 +41,7 @@ class CounterTest {
       index.seek(key(i * 90_000), cursor);
       index.add(newest + 1 + i, 0, true, 10);
     }
-    IndexView later = index.publish();
+    IndexView later = index.current();
     Counter past = new Counter(newest);
     assertThat(past.count(later, null, null)).isEqualTo(KEYS);
     assertThat(past.visits()).isLessThanOrEqualTo((2L + 10) * (later.height() + 1));

@@ -46,7 +46,7 @@ class KeyIndexModelTest {
         return ("/registry/" + kind + "/ns" + random.nextInt(4) + "/name-" + random.nextInt(40)).getBytes(StandardCharsets.UTF_8);
       }
     },
-    /** Some keys of kilobytes, so that leaves split by size and need wide offsets. */
+    /** Some keys of kilobytes, so that leaves split by size and stay outside the blocks. */
     LONG {
       @Override
       byte[] key(Random random) {
@@ -82,6 +82,7 @@ class KeyIndexModelTest {
     private long floor = -1;
     private IndexView kept;
     private IndexModel keptModel;
+    private long keptFloor;
     private long keptAt;
 
     Run(Keys keys, int seed) {
@@ -97,13 +98,13 @@ class KeyIndexModelTest {
           deleteRange();
         }
         if (random.nextInt(3) == 0) {
-          IndexView view = index.publish();
+          IndexView view = index.current();
           if (step % 10 == 0) {
             TreeInvariants.check(view);
           }
         }
         if (random.nextInt(50) == 0) {
-          readBoth(index.current(), model, main);
+          readBoth(index.current(), model, floor, main);
         }
         if (random.nextInt(150) == 0) {
           keepOrCheck();
@@ -115,7 +116,7 @@ class KeyIndexModelTest {
           rebuild();
         }
       }
-      readBoth(index.current(), model, main);
+      readBoth(index.current(), model, floor, main);
     }
 
     private void write() {
@@ -145,16 +146,17 @@ class KeyIndexModelTest {
       index.addTombstones(tombstones);
       TreeInvariants.check(index.current());
       assertThat(index.liveKeyBytes()).as(name).isEqualTo(model.live(null, null, Long.MAX_VALUE).stream().mapToLong(key -> key.length).sum());
-      readBoth(index.current(), model, main);
+      readBoth(index.current(), model, floor, main);
     }
 
     private void keepOrCheck() {
-      if (kept != null && floor <= keptAt) {
-        TreeInvariants.check(kept);
-        readBoth(kept, keptModel, keptAt);
+      if (kept != null) {
+        TreeInvariants.checkOlder(kept);
+        readBoth(kept, keptModel, keptFloor, keptAt);
       }
-      kept = index.publish();
+      kept = index.current();
       keptModel = model.copy();
+      keptFloor = floor;
       keptAt = main;
     }
 
@@ -167,16 +169,14 @@ class KeyIndexModelTest {
       do {
         next = index.compact(next, floor, (m, s) -> dropped.add(m + "." + s));
         TreeInvariants.check(index.current());
-        if (random.nextInt(3) == 0) {
-          index.publish();
-        }
       } while (next != null);
       List<String> expected = new ArrayList<>();
       before.keys.forEach(
           (key, versions) ->
               versions.stream().filter(v -> !model.liveAfterCompaction(key, v)).forEach(v -> expected.add(v.main() + "." + v.sub())));
       assertThat(dropped).as(name).containsExactlyInAnyOrderElementsOf(expected);
-      assertThat(TreeInvariants.check(index.publish())).as(name).isEqualTo(model.keys.size());
+      assertThat(TreeInvariants.check(index.current())).as(name).isEqualTo(model.keys.size());
+      assertThat(index.heapBytes()).as(name).isEqualTo(index.current().sizes().heapBytes(null, null));
     }
 
     private void rebuild() {
@@ -212,7 +212,7 @@ class KeyIndexModelTest {
       assertThat(walked).as(name).isEqualTo(each);
     }
 
-    private void readBoth(IndexView view, IndexModel expected, long newest) {
+    private void readBoth(IndexView view, IndexModel expected, long floor, long newest) {
       for (int i = 0; i < 12; i++) {
         long revision = i == 0 ? Long.MAX_VALUE : Math.max(0, floor) + random.nextLong(newest - Math.max(0, floor) + 1);
         byte[] from = random.nextInt(4) == 0 ? null : keys.key(random);
@@ -246,7 +246,7 @@ class KeyIndexModelTest {
     for (int i = 0; i < size; i++) {
       builder.add("/k/%08d".formatted(i).getBytes(StandardCharsets.UTF_8), i + 2, 0, false, 100);
     }
-    IndexView built = builder.build().publish();
+    IndexView built = builder.build().current();
     assertThat(TreeInvariants.check(built)).isEqualTo(size);
     assertThat(built.live()).isEqualTo(size);
     assertThat(built.count(null, null, size / 2 + 1)).isEqualTo(size / 2);
@@ -271,16 +271,16 @@ class KeyIndexModelTest {
         index.add(++main, 0, round == 1, 100);
       }
     }
-    IndexView before = index.publish();
+    IndexView before = index.current();
     byte[] next = null;
     int slices = 0;
     do {
       next = index.compact(next, main + 1, DropSink.NONE);
       slices++;
     } while (next != null);
-    assertThat(TreeInvariants.check(index.publish())).isZero();
+    assertThat(TreeInvariants.check(index.current())).isZero();
     assertThat(slices).isGreaterThan(3);
-    assertThat(TreeInvariants.check(before)).isEqualTo(20_000);
+    assertThat(TreeInvariants.checkOlder(before)).isEqualTo(20_000);
   }
 
   @Test
@@ -304,7 +304,7 @@ class KeyIndexModelTest {
     do {
       next = index.compact(next, main + 1, DropSink.NONE);
     } while (next != null);
-    IndexView thin = index.publish();
+    IndexView thin = index.current();
     assertThat(TreeInvariants.check(thin)).isEqualTo(size / 50);
     assertThat(thin.root()).isInstanceOfSatisfying(Inner.class, root -> assertThat(root.size()).isLessThan(10));
     for (int i = 7; i < size; i += 50) {

@@ -9,6 +9,7 @@ final class TreeInvariants {
   private final RevisionCursor cursor = new RevisionCursor();
   private byte[] lastKey;
   private long keys;
+  private boolean older;
 
   /**
    * @return number of keys in the tree, dead ones included
@@ -20,27 +21,42 @@ final class TreeInvariants {
     return invariants.keys;
   }
 
+  /** For a view that the writer has left behind: it no longer updates the sums of inner nodes that it has replaced. */
+  static long checkOlder(IndexView view) {
+    TreeInvariants invariants = new TreeInvariants();
+    invariants.older = true;
+    invariants.walk(view.root(), view.height(), null, null);
+    return invariants.keys;
+  }
+
   private void walk(Node node, int height, byte[] low, byte[] high) {
     switch (node) {
-      case Leaf leaf -> {
+      case StoredLeaf leaf -> {
         assertThat(height).as("all leaves at one depth").isZero();
-        leaf(leaf, low, high);
+        leaf(leaf.read(), low, high);
       }
       case Inner inner -> {
         assertThat(height).isPositive();
         assertThat(inner.size()).isBetween(1, Inner.FANOUT);
+        long live = 0;
+        long newest = 0;
         long liveBytes = 0;
         long storedBytes = 0;
         for (int i = 0; i < inner.size(); i++) {
           Node child = inner.child(i);
           liveBytes += child.liveBytes();
           storedBytes += child.storedBytes();
-          assertThat((long) inner.liveOf(i)).isEqualTo(child.live());
-          assertThat(inner.newestOf(i)).isGreaterThanOrEqualTo(child.newest());
+          live += child.live();
+          newest = Math.max(newest, child.newest());
           byte[] childLow = i == 0 ? low : inner.separator(i);
           byte[] childHigh = i == inner.size() - 1 ? high : inner.separator(i + 1);
           walk(child, height - 1, childLow, childHigh);
         }
+        if (older) {
+          return;
+        }
+        assertThat(inner.live()).isEqualTo(live);
+        assertThat(inner.newest()).isEqualTo(newest);
         assertThat(inner.liveBytes()).isEqualTo(liveBytes);
         assertThat(inner.storedBytes()).isEqualTo(storedBytes);
       }

@@ -49,7 +49,7 @@ class UsageTreeTest {
             builder.add(bytes(key), 3, 0, false, (int) size.liveBytes());
           }
         });
-    return builder.build().publish().sizes();
+    return builder.build().current().sizes();
   }
 
   private static UsageResponse tree(

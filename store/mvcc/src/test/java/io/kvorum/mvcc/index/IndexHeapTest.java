@@ -1,0 +1,170 @@
+package io.kvorum.mvcc.index;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
+
+import java.lang.reflect.Array;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.IntConsumer;
+import org.junit.jupiter.api.Test;
+
+/** Counts what the index holds on the heap, by walking its objects as a garbage collector does. */
+class IndexHeapTest {
+  private static final int KEYS = 100_000;
+
+  /** So many writes pass between two young collections. */
+  private static final int WRITES = 1_000;
+
+  private final KeyIndex index = new KeyIndex();
+  private long main = 1;
+
+  /** Returns a key of 32 bytes. Consecutive numbers are far apart in the index. */
+  private static byte[] key(int number) {
+    return "%016x/a-key-of-a-test".formatted(number * 0x9E3779B97F4A7C15L).getBytes(UTF_8);
+  }
+
+  private void write(int number, boolean tombstone) {
+    index.seek(key(number), new RevisionCursor());
+    index.add(++main, 0, tombstone, 100);
+  }
+
+  private void fill() {
+    for (int i = 0; i < KEYS; i++) {
+      write(i, false);
+    }
+  }
+
+  /** Returns the bytes for each write that were reachable before the writes, and are not after. */
+  private long oldGarbagePerWrite(IntConsumer write) {
+    IdentityHashMap<Object, Long> old = reachable(index);
+    for (int i = 0; i < WRITES; i++) {
+      write.accept(i);
+    }
+    reachable(index).keySet().forEach(old::remove);
+    return bytes(old) / WRITES;
+  }
+
+  @Test
+  void anUpdateLeavesNoGarbageInTheOldGeneration() {
+    fill();
+    assertThat(oldGarbagePerWrite(i -> write(i, false))).isLessThan(8);
+  }
+
+  @Test
+  void aDeleteLeavesNoGarbageInTheOldGeneration() {
+    fill();
+    assertThat(oldGarbagePerWrite(i -> write(i, true))).isLessThan(8);
+  }
+
+  @Test
+  void aNewKeyLeavesOnlyItsShareOfASplitInTheOldGeneration() {
+    fill();
+    assertThat(oldGarbagePerWrite(i -> write(KEYS + i, false))).isLessThan(64);
+  }
+
+  @Test
+  void nearlyAllOfTheIndexIsInLargeArrays() {
+    fill();
+    IdentityHashMap<Object, Long> objects = reachable(index);
+    long all = bytes(objects);
+    objects.values().removeIf(size -> size >= 128 << 10);
+    assertThat(bytes(objects)).isLessThan(all / 10);
+    assertThat(objects.size()).isLessThan(KEYS / 12);
+  }
+
+  @Test
+  void theEstimateIsWhatTheIndexHolds() {
+    fill();
+    assertThat(index.heapBytes()).isCloseTo(bytes(reachable(index)), withinPercentage(7));
+    assertThat(index.heapBytes() / KEYS).isLessThanOrEqualTo(47);
+  }
+
+  @Test
+  void eachSliceOfACompactionReturnsItsHeap() {
+    fill();
+    for (int i = 0; i < KEYS; i++) {
+      if (i % 10 != 0) {
+        write(i, true);
+      }
+    }
+    long before = index.heapBytes();
+    byte[] next = null;
+    do {
+      next = index.compact(next, main + 1, DropSink.NONE);
+      assertThat(bytes(reachable(index))).isLessThan(index.heapBytes() + (600 << 10));
+    } while (next != null);
+    assertThat(index.heapBytes()).isLessThan(before / 8);
+    assertThat(TreeInvariants.check(index.current())).isEqualTo(KEYS / 10);
+  }
+
+  private static long bytes(IdentityHashMap<Object, Long> objects) {
+    return objects.values().stream().mapToLong(Long::longValue).sum();
+  }
+
+  /** Returns the objects that a root holds, with their sizes under compressed references. */
+  private static IdentityHashMap<Object, Long> reachable(Object root) {
+    IdentityHashMap<Object, Long> sizes = new IdentityHashMap<>();
+    Deque<Object> open = new ArrayDeque<>(List.of(root));
+    while (!open.isEmpty()) {
+      Object object = open.pop();
+      if (!sizes.containsKey(object)) {
+        List<Object> held = new ArrayList<>();
+        sizes.put(object, (size(object, held) + 7) / 8 * 8);
+        held.stream().filter(Objects::nonNull).forEach(open::push);
+      }
+    }
+    return sizes;
+  }
+
+  private static long size(Object object, List<Object> held) {
+    Class<?> type = object.getClass();
+    if (type.isArray()) {
+      if (object instanceof Object[] elements) {
+        held.addAll(Arrays.asList(elements));
+      }
+      return 16 + width(type.getComponentType()) * Array.getLength(object);
+    }
+    if (object instanceof Collection<?> elements) {
+      held.addAll(elements);
+      return 40 + 4L * elements.size();
+    }
+    long size = 12;
+    for (; type.getPackage().equals(KeyIndex.class.getPackage()); type = type.getSuperclass()) {
+      for (Field field : type.getDeclaredFields()) {
+        if (!Modifier.isStatic(field.getModifiers())) {
+          size += width(field.getType());
+          held.add(field.getType().isPrimitive() ? null : valueOf(field, object));
+        }
+      }
+    }
+    return size;
+  }
+
+  private static Object valueOf(Field field, Object object) {
+    try {
+      field.setAccessible(true);
+      return field.get(object);
+    } catch (IllegalAccessException e) {
+      throw new LinkageError(field.toString(), e);
+    }
+  }
+
+  private static long width(Class<?> type) {
+    return switch (type.getName()) {
+      case "byte", "boolean" -> 1;
+      case "char" -> 2;
+      case "long" -> 8;
+      default -> 4;
+    };
+  }
+}
