@@ -89,7 +89,7 @@
     <log.manager>java.util.logging.LogManager</log.manager>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
-    <quarkus.version>3.37.4</quarkus.version>
+    <quarkus.version>3.40.2</quarkus.version>
     <josdk.version>5.5.0</josdk.version>
     <!-- The Fabric8 line of Java Operator SDK ${josdk.version}. -->
     <fabric8.version>7.8.0</fabric8.version>
@@ -105,6 +105,8 @@
     <google-http-client.version>2.2.0</google-http-client.version>
     <spring-boot.version>3.5.7</spring-boot.version>
     <spring-cloud-commons.version>4.3.0</spring-cloud-commons.version>
+    <!-- The version in quarkus-bom, 2.7.10, does not resolve. Applications bring their own. -->
+    <stork.version>2.7.9</stork.version>
     <record-builder.version>52</record-builder.version>
     <reactor.version>3.7.12</reactor.version>
     <chronicle-map.version>2026.1</chronicle-map.version>
@@ -172,7 +174,7 @@
         <scope>import</scope>
       </dependency>
       <dependency>
-        <groupId>io.quarkus</groupId>
+        <groupId>io.quarkus.platform</groupId>
         <artifactId>quarkus-bom</artifactId>
         <version>${quarkus.version}</version>
         <type>pom</type>
@@ -389,6 +391,21 @@
             <artifactId>jna-platform</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>com.github.luben</groupId>
+        <artifactId>zstd-jni</artifactId>
+        <version>${zstd-jni.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.smallrye.stork</groupId>
+        <artifactId>stork-api</artifactId>
+        <version>${stork.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.smallrye.stork</groupId>
+        <artifactId>stork-core</artifactId>
+        <version>${stork.version}</version>
       </dependency>
       <dependency>
         <groupId>org.assertj</groupId>

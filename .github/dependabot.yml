@@ -10,12 +10,11 @@ updates:
         update-types: [patch]
     ignore:
       - dependency-name: "io.kvorum:*"
-      # Quarkus decides the minor version of Netty.
+      # Quarkus decides the minor version of Netty, and Netty that of gRPC.
       - dependency-name: "io.netty:*"
         update-types: ["version-update:semver-major", "version-update:semver-minor"]
-      # These must equal the versions of Quarkus' BOM, so they are updated with Quarkus.
-      - dependency-name: "com.google.protobuf:*"
       - dependency-name: "io.grpc:*"
+        update-types: ["version-update:semver-major", "version-update:semver-minor"]
 
   # Dependabot also reads the parent of a POM. Without this list, it would repeat the root's proposals.
   - package-ecosystem: maven

@@ -30,7 +30,6 @@
     <dependency>
       <groupId>com.github.luben</groupId>
       <artifactId>zstd-jni</artifactId>
-      <version>${zstd-jni.version}</version>
     </dependency>
     <dependency>
       <!-- Backups in object storage, with the runtime's own HTTP client: neither a second Netty nor native code. Loaded by commands that talk to object storage alone. -->

@@ -81,6 +81,8 @@ final class BuildArguments {
       String word = words.next();
       if (word.equals("-jar")) {
         addProgram(sources.resolve(words.next()));
+      } else if (word.equals("-o")) {
+        builder.add("-H:Name@" + origin + "=" + words.next());
       } else if (word.equals("--exclude-config")) {
         exclusions.add(new Exclusion(Pattern.compile(words.next()), Pattern.compile(words.next())));
       } else if (word.startsWith("-J") || word.startsWith("-D")) {
@@ -102,7 +104,6 @@ final class BuildArguments {
       case "--initialize-at-build-time" -> initialization(value, "build_time");
       case "--initialize-at-run-time" -> initialization(value, "run_time");
       case "--no-fallback" -> "FallbackThreshold=0";
-      case "kvorum-runner" -> "Name=" + word;
       case String name when OPTIONS.containsKey(name) -> OPTIONS.get(name) + "=" + value;
       case String name when name.startsWith("-H:") -> word.substring(3);
       case String name when name.startsWith("-O") -> "Optimize=" + word.substring(2);

@@ -22,13 +22,15 @@ class BuildArgumentsTest {
   @Test
   void theArgumentsOfQuarkusAndOfLibrariesReachTheBuilder() throws Exception {
     String properties = "Args = --initialize-at-run-time=a,b \\\n -H:File=${.}/f\nJavaArgs = -Dc=3";
-    BuildArguments arguments = read("-J-Da=1 -Db=2 -O2 -H:+Flag", Map.of(PROPERTIES, properties));
+    BuildArguments arguments =
+        read("-J-Da=1 -Db=2 -O2 -H:+Flag -o name", Map.of(PROPERTIES, properties));
     assertThat(arguments.jvm()).containsExactly("-Da=1", "-Db=2", "-Dc=3");
     assertThat(arguments.builder())
         .map(word -> word.replaceFirst("@(argfile|jar):[^=]*", ""))
         .containsExactly(
             "-H:Optimize=2",
             "-H:+Flag",
+            "-H:Name=name",
             "-H:Class=Main",
             "-H:ClassInitialization=a:run_time,b:run_time",
             "-H:File=" + DIRECTORY + "f",

@@ -30,6 +30,8 @@ public final class LogCapture extends Handler implements AutoCloseable {
       for (int i = 0; i < pairs.length; i += 2) {
         line.append(' ').append(pairs[i]).append('=').append(pairs[i + 1]);
       }
+    } else if (entry.getThrown() != null) {
+      line.append(' ').append(entry.getThrown());
     }
     lines.add(line.toString());
   }
