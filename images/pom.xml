@@ -18,6 +18,9 @@
     <kvorum.image.architecture>amd64</kvorum.image.architecture>
     <kvorum.image.other>arm64</kvorum.image.other>
     <other.platform>aarch64</other.platform>
+    <!-- An image cannot look at the kernel before Java starts, and only on amd64 does a huge page always have 2 MiB. -->
+    <huge.pages>+</huge.pages>
+    <other.huge.pages>-</other.huge.pages>
     <kvorum.image.other.base>${kvorum.image.base}</kvorum.image.other.base>
     <kvorum.image.store>kvorum/kvorum:${kvorum.version}</kvorum.image.store>
     <kvorum.image.operator>kvorum/kvorum-operator:${kvorum.version}</kvorum.image.operator>
@@ -41,7 +44,7 @@
     <!-- NeverActAsServerClassMachine selects the serial collector unless the user chooses another, which UseSerialGC would forbid; TieredCompilation keeps the optimizing compiler. -->
     <jdk.options>-XX:+NeverActAsServerClassMachine -XX:+TieredCompilation</jdk.options>
     <!-- The store's launcher explains these options, which not every JVM has. -->
-    <store.options>${jdk.options} -XX:+UseTransparentHugePages -XX:Tier0ProfileDelayFactor=1</store.options>
+    <store.options>${jdk.options} -XX:${huge.pages}UseTransparentHugePages -XX:Tier0ProfileDelayFactor=1</store.options>
     <!-- The operator needs about 200 MiB beside its heap, and would need more with the optimizing compiler. Its caches live long.
          Without NewSize, the young generation keeps about 4 MiB until a full collection, and garbage fills the old one. -->
     <operator.options>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED ${jdk.options} -XX:+UseCompressedOops -XX:MaxRAMPercentage=55 -XX:NewRatio=6 -XX:NewSize=32m -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseCompactObjectHeaders -XX:TrimNativeHeapInterval=5000 -XX:-UsePerfData -XX:+ExitOnOutOfMemoryError -Djava.util.logging.manager=org.jboss.logmanager.LogManager</operator.options>
@@ -369,7 +372,7 @@
       </activation>
       <properties>
         <jdk.options>--enable-final-field-mutation=ALL-UNNAMED</jdk.options>
-        <store.options>${jdk.options} -XX:+UseTransparentHugePages</store.options>
+        <store.options>${jdk.options} -XX:${huge.pages}UseTransparentHugePages</store.options>
       </properties>
     </profile>
     <profile>
@@ -472,6 +475,8 @@
         <kvorum.image.architecture>arm64</kvorum.image.architecture>
         <kvorum.image.other>amd64</kvorum.image.other>
         <other.platform>amd64</other.platform>
+        <huge.pages>-</huge.pages>
+        <other.huge.pages>+</other.huge.pages>
       </properties>
     </profile>
     <profile>
@@ -533,7 +538,7 @@
                         <from>${other}/store</from>
                       </path>
                       <path>
-                        <from>${commands}</from>
+                        <from>${other}/commands</from>
                       </path>
                       <path>
                         <from>${volumes}</from>
@@ -592,7 +597,7 @@
             <executions>
               <execution>
                 <id>stage-other</id>
-                <phase>generate-resources</phase>
+                <phase>prepare-package</phase>
                 <goals>
                   <goal>run</goal>
                 </goals>
@@ -622,6 +627,10 @@
                     <copy todir="${other}/store/opt/kvorum/lib/native">
                       <fileset dir="${project.basedir}/../store/server/target/corretto/Linux-${other.platform}"/>
                     </copy>
+                    <copy todir="${other}/commands">
+                      <fileset dir="${commands}"/>
+                    </copy>
+                    <replace dir="${other}/commands" token="${huge.pages}UseTransparentHugePages" value="${other.huge.pages}UseTransparentHugePages"/>
                     <echo message="The images for ${kvorum.image.other} have no start-up cache, which only a machine of their own can make: they start slower."/>
                   </target>
                 </configuration>

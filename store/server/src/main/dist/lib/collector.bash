@@ -22,5 +22,5 @@ may_choose_collector() { # options, depth of files; a file that cannot be read h
 if may_choose_collector "${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-} ${KVORUM_JVM_OPTIONS:-}" 0; then
   collector=()
 else
-  collector=(-XX:+UseSerialGC)
+  collector=(-XX:+UseSerialGC -Dkvorum.collector.default=true) # LargeMember may replace only the default.
 fi

@@ -1,5 +1,6 @@
 package io.kvorum.graal;
 
+import io.kvorum.server.base.ProcessLimits;
 import io.kvorum.server.process.Main;
 import io.kvorum.server.process.crypto.CorrettoLibrary;
 import io.kvorum.server.process.crypto.FastSignatures;
@@ -32,7 +33,7 @@ public final class NativeMain {
       Options options = Options.of(args.length > 0 && args[0].equals("agent"), System.getenv());
       options.properties().forEach(System::setProperty);
       options.runtime().forEach(RuntimeOptions::set);
-      RuntimeOptions.set(Options.YOUNG, options.youngBytes(Runtime.getRuntime().maxMemory()));
+      RuntimeOptions.set(Options.YOUNG, options.youngBytes(ProcessLimits.ofProcess()));
     } catch (IllegalArgumentException refused) {
       System.err.println(name + ": " + refused.getMessage());
       System.exit(1);

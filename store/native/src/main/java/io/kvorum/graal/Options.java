@@ -1,5 +1,8 @@
 package io.kvorum.graal;
 
+import io.kvorum.server.base.ProcessLimits;
+import io.kvorum.server.process.LargeMember;
+import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -50,11 +53,15 @@ record Options(boolean agent, Map<String, String> properties, Map<String, Object
 
   /**
    * Returns the size of the young generation. Keys and leases may take half of the heap. If the
-   * live data does not fit beside the young generation, every collection is a full one.
+   * live data does not fit beside the young generation, every collection is a full one. More cores
+   * allocate faster, but only one collects, so a large member gets less than on the JVM.
    */
-  long youngBytes(long heapBytes) {
+  long youngBytes(ProcessLimits limits) throws IOException {
     long usual = agent ? AGENT_YOUNG_BYTES : MEMBER_YOUNG_BYTES;
-    return (long) runtime.getOrDefault(YOUNG, Math.min(usual, heapBytes / 6));
+    if (!agent && LargeMember.isLarge(limits, runtime.containsKey("MaxHeapSize"))) {
+      usual = Math.min(limits.heapBytes() / 32, usual * Math.min(limits.cores(), 8));
+    }
+    return (long) runtime.getOrDefault(YOUNG, Math.min(usual, limits.heapBytes() / 6));
   }
 
   private void take(String option) {

@@ -75,6 +75,9 @@ public final class Main {
     } catch (IllegalArgumentException binary) {
       refuse(binary);
     }
+    if (System.getProperty("org.graalvm.nativeimage.imagecode") == null && arguments.stream().noneMatch(flag -> flag.matches("--?(version|help|h)(=.*)?"))) {
+      LargeMember.restartWithG1(ProcessLimits.ofProcess());
+    }
     List<String> given = arguments;
     arguments = ImageCommand.withDefaults(arguments, System.getenv(), ImageCommand::hasDataInWorkingDirectory);
     ConfigSource source = new ConfigSource();
