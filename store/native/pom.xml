@@ -20,7 +20,8 @@
     <!-- GraalVM chooses its cipher and hash code when it builds. AES-GCM needs AES and CLMUL, and SHA-256 needs x86-64-v3. -->
     <quarkus.native.march>x86-64-v3</quarkus.native.march>
     <kvorum.native.features>,-H:CPUFeatures=AES,-H:CPUFeatures=CLMUL,-Dkvorum.native.crc32c=true</kvorum.native.features>
-    <quarkus.native.additional-build-args>-O${kvorum.native.optimize}${kvorum.native.features}</quarkus.native.additional-build-args>
+    <!-- The builder's own choice of 85% leaves no room for Maven and for its memory outside the heap, which take 1 GiB each. -->
+    <quarkus.native.additional-build-args>-J-XX:MaxRAMPercentage=65,-O${kvorum.native.optimize}${kvorum.native.features}</quarkus.native.additional-build-args>
     <corretto.classifier>linux-x86_64</corretto.classifier>
     <kvorum.native.dist>${project.basedir}/../server/target/kvorum-native</kvorum.native.dist>
   </properties>

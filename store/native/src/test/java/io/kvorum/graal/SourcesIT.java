@@ -14,13 +14,19 @@ import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 class SourcesIT {
   private static final Path SOURCES = Path.of("target/native-sources");
   private static final String CPU = "-march=.*|-H:CPUFeatures=.*|-Dkvorum.native.crc32c=true";
+  private static final String HEAP = "-J-XX:MaxRAMPercentage=65";
 
   @Test
   void theArgumentsAreThoseOfAnExecutableThatPassedTheSuites() throws IOException {
     assertThat(arguments())
-        .filteredOn(word -> !word.matches("-O.|.*UnlockExperimentalVMOptions|" + CPU))
+        .filteredOn(word -> !word.matches("-O.|.*UnlockExperimentalVMOptions|" + HEAP + "|" + CPU))
         .as("run the suites on a native build, then update proven.args")
         .hasSameElementsAs(Files.readAllLines(Path.of("src/test/resources/proven.args")));
+  }
+
+  @Test
+  void theBuilderLeavesMemoryForMaven() throws IOException {
+    assertThat(arguments()).contains(HEAP);
   }
 
   @Test
