@@ -85,6 +85,7 @@ nav:
       - commands.md
       - configuration.md
       - operator/reference.md
+      - operator/labels.md
       - api/admin.md
       - api/leases.md
       - api/usage.md
@@ -114,6 +115,7 @@ nav:
       - internals/bbolt.md
       - internals/operator.md
       - internals/operator-fields.md
+      - internals/operator-labels.md
       - internals/operator-inputs.md
       - internals/agent.md
       - internals/console.md

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -29,7 +30,8 @@ func TestTheManualHasTheExamplesThatTheScenarioNames(t *testing.T) {
 
 func TestEachAnnotationHasAMistake(t *testing.T) {
 	var documented []string
-	for _, row := range regexp.MustCompile("(?m)^\\| `kvorum.io/[^|]*").FindAllString(todaysManual(t)["docs/operator/injection.md"], -1) {
+	_, injection, _ := strings.Cut(todaysManual(t)["docs/operator/labels.md"], "## Injection")
+	for _, row := range regexp.MustCompile("(?m)^\\| `kvorum.io/[^|]*\\| [^l]").FindAllString(injection, -1) {
 		for _, name := range regexp.MustCompile(`kvorum.io/([a-z-]+)`).FindAllStringSubmatch(row, -1) {
 			documented = append(documented, name[1])
 		}

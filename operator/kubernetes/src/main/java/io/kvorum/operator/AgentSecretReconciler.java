@@ -7,10 +7,11 @@ import io.javaoperatorsdk.operator.api.reconciler.ControllerConfiguration;
 import io.javaoperatorsdk.operator.api.reconciler.Reconciler;
 import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
 import io.kvorum.operator.runtime.kubernetes.OrphanedSecrets;
+import io.kvorum.operator.shared.keys.UserKeys;
 import io.kvorum.operator.workload.AgentSecret;
 
 /** Secrets of workloads whose cluster is gone: kept as long as the workload may come back to a cluster of that name, so that passwords stay, and deleted with it. */
-@ControllerConfiguration(name = "kvorumagentsecret", informer = @Informer(labelSelector = AgentSecret.CLUSTER), generationAwareEventProcessing = false)
+@ControllerConfiguration(name = "kvorumagentsecret", informer = @Informer(labelSelector = UserKeys.AGENT_OF_SELECTOR), generationAwareEventProcessing = false)
 public final class AgentSecretReconciler implements Reconciler<Secret> {
   private final OrphanedSecrets orphans;
   private final Informers informers;

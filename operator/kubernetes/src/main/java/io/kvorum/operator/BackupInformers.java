@@ -18,6 +18,7 @@ import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.runtime.kubernetes.BackupCaches;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -108,7 +109,7 @@ public final class BackupInformers implements BackupCaches {
     jobs =
         new InformerEventSource<>(
             Informers.paged(Job.class, KvorumBackup.class)
-                .withLabelSelector(Names.BACKUP_JOB)
+                .withLabelSelector(BackupKeys.BACKUP_JOB.name())
                 .withOnAddFilter(job -> {
                   backupOf(job).forEach(id -> backups.get(id).ifPresent(backupEvents::wake));
                   return true;
@@ -121,7 +122,7 @@ public final class BackupInformers implements BackupCaches {
 
   /** By its label, because a restored Job has no owner. */
   private static Set<ResourceID> backupOf(Job job) {
-    String backup = job.getMetadata().getLabels().get(Names.BACKUP);
+    String backup = job.getMetadata().getLabels().get(BackupKeys.BACKUP.name());
     return backup == null ? Set.of() : Set.of(new ResourceID(backup, job.getMetadata().getNamespace()));
   }
 
@@ -154,7 +155,7 @@ public final class BackupInformers implements BackupCaches {
   public List<Job> jobs(KvorumBackup backup) {
     return jobs.list(
             backup.getMetadata().getNamespace(),
-            job -> Names.label(backup.getMetadata().getName()).equals(job.getMetadata().getLabels().get(Names.BACKUP)))
+            job -> Names.label(backup.getMetadata().getName()).equals(job.getMetadata().getLabels().get(BackupKeys.BACKUP.name())))
         .toList();
   }
 }

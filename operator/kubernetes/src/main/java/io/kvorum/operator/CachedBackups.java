@@ -2,12 +2,12 @@ package io.kvorum.operator;
 
 import com.fasterxml.jackson.databind.util.StdConverter;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
-import io.kvorum.operator.backup.DeltaIndex;
 import io.kvorum.operator.backup.StoredStatus;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
 import io.kvorum.operator.crd.KvorumResource;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -28,13 +28,14 @@ final class CachedBackups extends StdConverter<KvorumBackup, KvorumBackup> {
   public KvorumBackup convert(KvorumBackup backup) {
     ObjectMeta about = backup.getMetadata();
     Map<String, String> annotations = new HashMap<>(about.getAnnotations());
-    annotations.remove(DeltaIndex.ANNOTATION);
+    annotations.remove(BackupKeys.DELTA_INDEX.name());
     KvorumBackupStatus status = backup.known();
     if (!status.phase().isFinal() || backup.hasUnknownParts()) {
       about.setAnnotations(annotations);
       return backup;
     }
-    annotations.computeIfPresent(StoredStatus.ANNOTATION, (_, text) -> StoredStatus.digest(text));
+    annotations.computeIfPresent(
+        BackupKeys.STORED_STATUS.name(), (_, text) -> StoredStatus.digest(text));
     about.setAnnotations(Map.copyOf(annotations));
     about.setLabels(parts.shared(Map.copyOf(about.getLabels())));
     about.setFinalizers(new ArrayList<>(about.getFinalizers()));

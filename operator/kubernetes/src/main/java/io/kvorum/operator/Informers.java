@@ -23,9 +23,9 @@ import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumMember;
 import io.kvorum.operator.crd.KvorumOperation;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.runtime.kubernetes.Caches;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import java.util.ArrayList;
 import java.util.List;
@@ -95,7 +95,7 @@ public final class Informers implements Caches {
 
   /** These wake the reconciler of users: a new CA must reach the Secrets of clients before the members show certificates of it. */
   EventSource<Secret, KvorumCluster> secretSource(EventSourceContext<KvorumCluster> context) {
-    var shared = reduced(Secret.class).withName("cluster-secrets").withGenericFilter(secret -> !secret.getMetadata().getLabels().containsKey(Names.MEMBER));
+    var shared = reduced(Secret.class).withName("cluster-secrets").withGenericFilter(secret -> !ClusterKeys.MEMBER.isOn(secret));
     secrets = Optional.of(labelled(shared, context));
     return secrets.get();
   }
@@ -118,7 +118,7 @@ public final class Informers implements Caches {
 
   private <T extends HasMetadata> InformerEventSource<T, KvorumCluster> labelled(
       InformerEventSourceConfiguration.Builder<T> informer, EventSourceContext<KvorumCluster> context) {
-    var source = indexed(informer.withLabelSelector(Names.CLUSTER), object -> Optional.of(clusterOf(object)), context);
+    var source = indexed(informer.withLabelSelector(ClusterKeys.CLUSTER.name()), object -> Optional.of(clusterOf(object)), context);
     byKind.put(source.resourceType(), source);
     return source;
   }
@@ -137,7 +137,7 @@ public final class Informers implements Caches {
   }
 
   private static ClusterRef clusterOf(HasMetadata object) {
-    return new ClusterRef(object.getMetadata().getNamespace(), object.getMetadata().getLabels().get(Names.CLUSTER));
+    return new ClusterRef(object.getMetadata().getNamespace(), object.getMetadata().getLabels().get(ClusterKeys.CLUSTER.name()));
   }
 
   private static ResourceID id(ClusterRef cluster) {

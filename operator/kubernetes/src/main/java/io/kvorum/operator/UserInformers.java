@@ -7,7 +7,7 @@ import io.javaoperatorsdk.operator.processing.event.source.informer.InformerEven
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumUser;
 import io.kvorum.operator.runtime.kubernetes.UserCaches;
-import io.kvorum.operator.users.UserSecret;
+import io.kvorum.operator.shared.keys.UserKeys;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import java.util.List;
 import java.util.Map;
@@ -26,15 +26,15 @@ public final class UserInformers implements UserCaches {
                 Optional.of(new ClusterRef(user.clusterNamespace(), user.getSpec().clusterRef())),
             context);
     var labelled =
-        Informers.paged(Secret.class, KvorumCluster.class).withLabelSelector(UserSecret.USER);
+        Informers.paged(Secret.class, KvorumCluster.class).withLabelSelector(UserKeys.USER.name());
     secrets = Informers.indexed(labelled.withName("user-secrets"), UserInformers::cluster, context);
     return List.of(users, secrets);
   }
 
   private static Optional<ClusterRef> cluster(Secret secret) {
     Map<String, String> labels = secret.getMetadata().getLabels();
-    return Optional.ofNullable(labels.get(UserSecret.CLUSTER))
-        .map(name -> new ClusterRef(labels.get(UserSecret.CLUSTER_NAMESPACE), name));
+    return Optional.ofNullable(labels.get(UserKeys.USER_OF.name()))
+        .map(name -> new ClusterRef(labels.get(UserKeys.USER_OF_NAMESPACE.name()), name));
   }
 
   @Override

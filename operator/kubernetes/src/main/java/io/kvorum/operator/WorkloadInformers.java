@@ -10,6 +10,8 @@ import io.javaoperatorsdk.operator.processing.event.source.IndexerResourceCache;
 import io.javaoperatorsdk.operator.processing.event.source.informer.InformerEventSource;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.runtime.kubernetes.WorkloadCaches;
+import io.kvorum.operator.shared.keys.InjectionKeys;
+import io.kvorum.operator.shared.keys.UserKeys;
 import io.kvorum.operator.workload.AgentSecret;
 import io.kvorum.operator.workload.Declaration;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
@@ -37,10 +39,10 @@ public final class WorkloadInformers implements WorkloadCaches {
     clusters = context.getPrimaryCache();
     pods =
         Informers.indexed(
-            shared.reduced(Pod.class).withKubernetesClient(reducing).withName("agent-pods").withLabelSelector(Declaration.INJECT)
+            shared.reduced(Pod.class).withKubernetesClient(reducing).withName("agent-pods").withLabelSelector(InjectionKeys.INJECT.name())
                 .withOnUpdateFilter(WorkloadInformers::matters),
             pod -> Declaration.of(pod.getMetadata(), pod.getMetadata().getNamespace()).map(Declaration::cluster), context);
-    secrets = Informers.indexed(shared.reduced(Secret.class).withName("agent-secrets").withLabelSelector(AgentSecret.CLUSTER), AgentSecret::cluster, context);
+    secrets = Informers.indexed(shared.reduced(Secret.class).withName("agent-secrets").withLabelSelector(UserKeys.AGENT_OF.name()), AgentSecret::cluster, context);
     return List.of(pods, secrets, shared.secretSource(context));
   }
 

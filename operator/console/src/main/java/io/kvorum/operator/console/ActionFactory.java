@@ -9,7 +9,7 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationSpec;
 import io.kvorum.operator.crd.KvorumOperationSpecBuilder;
-import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.net.HttpURLConnection;
 import java.util.List;
 import java.util.function.Supplier;
@@ -102,7 +102,7 @@ final class ActionFactory {
     backup.setMetadata(
         new ObjectMetaBuilder()
             .withName(name(cluster, "-"))
-            .addToLabels(Names.CLUSTER, cluster.getMetadata().getName())
+            .addToLabels(ClusterKeys.CLUSTER.name(), cluster.getMetadata().getName())
             .build());
     backup.setSpec(
         new KvorumBackupSpec(

@@ -50,7 +50,7 @@ public sealed interface BackupAction {
   /** Records deltas on the backup that they build on, and then deletes only their objects. See {@link DeltaReduction}. */
   record RecordDeltas(KvorumBackup base, List<KvorumBackup> deltas) implements BackupAction {}
 
-  /** Sets {@link JobScope#KEEP_DEPENDENTS}. */
+  /** Sets {@code kvorum.io/keep-dependents}. */
   record KeepDependents(KvorumBackup base) implements BackupAction {}
 
   /** Makes a KvorumBackup. */

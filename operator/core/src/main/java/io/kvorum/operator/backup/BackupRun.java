@@ -14,11 +14,10 @@ import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.Sizes;
 import io.kvorum.operator.desired.BackupJob.Kind;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.EventReason;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -322,13 +321,12 @@ final class BackupRun {
   }
 
   static boolean isVerificationAsked(KvorumBackup backup, KvorumBackupStatus status) {
-    String request = backup.getMetadata().getAnnotations().getOrDefault(Names.VERIFY, "");
+    String request = BackupKeys.VERIFY.text(backup);
     return status.artefact() != null && !request.isEmpty() && (status.verification() == null || !request.equals(status.verification().request()));
   }
 
   private String request() {
-    Map<String, String> annotations = seen.backup().getMetadata().getAnnotations();
-    return annotations == null ? "" : annotations.getOrDefault(Names.VERIFY, "");
+    return BackupKeys.VERIFY.text(seen.backup());
   }
 
   private static String text(Type type) {

@@ -8,7 +8,8 @@ import io.kvorum.operator.crd.KvorumBackupSpec.DeletionPolicy;
 import io.kvorum.operator.crd.KvorumBackupSpec.Type;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.crd.KvorumCluster;
-import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.shared.keys.BackupKeys;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -56,6 +57,6 @@ public final class Continuous {
     String name = cluster.getMetadata().getName();
     KvorumBackupSpec wanted = new KvorumBackupSpec(name, Type.DELTA, null, null, false, DeletionPolicy.DELETE);
     return Optional.of(new BackupAction.CreateBackup(
-        name + INFIX + MOMENT.format(at), wanted, Map.of(Names.CLUSTER, name, Names.CONTINUOUS, "true")));
+        name + INFIX + MOMENT.format(at), wanted, Map.of(ClusterKeys.CLUSTER.name(), name, BackupKeys.CONTINUOUS.name(), "true")));
   }
 }

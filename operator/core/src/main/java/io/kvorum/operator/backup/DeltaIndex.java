@@ -7,7 +7,7 @@ import io.kvorum.operator.crd.KvorumBackupSpec.Type;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
 import io.kvorum.operator.crd.KvorumResource;
-import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -25,7 +25,6 @@ import java.util.regex.Pattern;
  * operator's cache omits it.
  */
 public final class DeltaIndex {
-  public static final String ANNOTATION = Api.GROUP + "/delta-index";
   static final Pattern ENTRY =
       Pattern.compile(
           "((?:[0-9]{12}|(?<schedule>[^ :]{1,63})-[0-9]{10})-[0-9a-z]{1,8}):([0-9]{1,18})");
@@ -47,8 +46,14 @@ public final class DeltaIndex {
     String json = sum.toJson(base.known().artefact().id(), links);
     // A later change of the base's policy must not delete retained deltas.
     return base.getSpec().deletionPolicy() == DeletionPolicy.RETAIN
-        ? Map.of(ANNOTATION, index, RecordedDeltas.ANNOTATION, json, JobScope.KEEP_DEPENDENTS, "")
-        : Map.of(ANNOTATION, index, RecordedDeltas.ANNOTATION, json);
+        ? Map.of(
+            BackupKeys.DELTA_INDEX.name(),
+            index,
+            BackupKeys.DELTAS.name(),
+            json,
+            BackupKeys.KEEP_DEPENDENTS.name(),
+            "")
+        : Map.of(BackupKeys.DELTA_INDEX.name(), index, BackupKeys.DELTAS.name(), json);
   }
 
   /** Returns nothing unless the operator has chosen the backup's name. */
@@ -67,7 +72,7 @@ public final class DeltaIndex {
   private static Map<String, MatchResult> entries(KvorumBackup base) {
     Map<String, MatchResult> byId = new LinkedHashMap<>();
     if (RecordedDeltas.of(base).count() > 0) {
-      String text = base.getMetadata().getAnnotations().getOrDefault(ANNOTATION, "");
+      String text = BackupKeys.DELTA_INDEX.text(base);
       String prefix = Continuous.prefix(base);
       for (MatchResult entry : ENTRY.matcher(text).results().toList()) {
         byId.put((schedule(entry).isEmpty() ? prefix : "") + entry.group(1), entry);
@@ -124,7 +129,10 @@ public final class DeltaIndex {
     KvorumBackup delta = KvorumResource.withStatus(base, status.artefact(artefact).build());
     delta.setMetadata(base.getMetadata().edit().withName(name).withAnnotations(Map.of()).build());
     String run = schedule(entry);
-    var label = run.isEmpty() ? Map.of(Names.CONTINUOUS, "true") : Map.of(Names.SCHEDULE, run);
+    var label =
+        run.isEmpty()
+            ? Map.of(BackupKeys.CONTINUOUS.name(), "true")
+            : Map.of(BackupKeys.SCHEDULE.name(), run);
     delta.getMetadata().setLabels(label);
     return delta;
   }

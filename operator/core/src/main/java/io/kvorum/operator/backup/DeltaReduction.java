@@ -6,8 +6,8 @@ import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.observe.Unsupported;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -77,7 +77,10 @@ public final class DeltaReduction {
         && !backup.known().artefact().previous().isEmpty()
         && DeltaIndex.entry(backup).isPresent()
         && backup.getFinalizers().stream().allMatch(Api.FINALIZER::equals)
-        && Stream.of(Names.VERIFY, RecordedDeltas.ANNOTATION, JobScope.KEEP_DEPENDENTS)
+        && Stream.of(
+                BackupKeys.VERIFY.name(),
+                BackupKeys.DELTAS.name(),
+                BackupKeys.KEEP_DEPENDENTS.name())
             .noneMatch(annotations::contains);
   }
 

@@ -6,6 +6,7 @@ import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec.Type;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.desired.BackupJob.Kind;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -16,9 +17,6 @@ import java.util.stream.Stream;
 
 /** Decides which other backups of the repository a backup's Job deletes, lists or continues. */
 public final class JobScope {
-  /** Annotation: a delta that builds on this backup has lost its object, but keeps its data. */
-  public static final String KEEP_DEPENDENTS = Api.GROUP + "/keep-dependents";
-
   private static final int LISTED_DELTAS_MAX = 200;
 
   /** A pause that ends sooner may end before that backup's reconcile sees this Job. */
@@ -33,7 +31,7 @@ public final class JobScope {
   public static boolean cascades(BackupObservation seen) {
     KvorumBackup backup = seen.backup();
     return RecordedDeltas.of(backup).count() > 0
-        && !backup.getMetadata().getAnnotations().containsKey(KEEP_DEPENDENTS)
+        && !BackupKeys.KEEP_DEPENDENTS.isOn(backup)
         && new Chains(seen.backups())
             .sameData(backup).stream()
                 .dropWhile(

@@ -3,6 +3,7 @@ package io.kvorum.operator.backup;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.HashMap;
@@ -31,7 +32,6 @@ public record RecordedDeltas(
     String until,
     List<String> links,
     Map<String, Integer> runs) {
-  public static final String ANNOTATION = Api.GROUP + "/deltas";
   private static final RecordedDeltas NONE =
       new RecordedDeltas("", 0, 0, "~", "", 0, Api.time(Instant.EPOCH), List.of(), Map.of());
 
@@ -45,7 +45,7 @@ public record RecordedDeltas(
 
   /** Returns a count of 0 if the annotation is absent, garbled or another backup's. */
   public static RecordedDeltas of(KvorumBackup backup) {
-    String text = backup.getMetadata().getAnnotations().getOrDefault(ANNOTATION, "");
+    String text = BackupKeys.DELTAS.text(backup);
     if (!text.startsWith("{") || backup.known().artefact() == null) {
       return NONE;
     }

@@ -8,6 +8,7 @@ import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
 import io.kvorum.operator.desired.BackupJob.Kind;
 import io.kvorum.operator.event.EventReason;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.util.Optional;
 
 /**
@@ -125,7 +126,7 @@ final class Removal {
     // An object that came back for a verification is no wish to keep the data, unless retained deltas build on it.
     boolean recorded = Retention.ours(pass.seen.backup()) && Provenance.isAdopted(pass.status.build()) && pass.seen.backups().stream().anyMatch(one -> RecordedDeltas.of(one).mayContain(pass.name));
     Optional<KvorumBackup> base = new Chains(pass.seen.backups()).previous(pass.seen.backup())
-        .filter(one -> (!recorded || pass.seen.backup().getMetadata().getAnnotations().containsKey(JobScope.KEEP_DEPENDENTS)) && !pass.seen.namespaceEnds() && Retention.ours(one) && !one.getMetadata().getAnnotations().containsKey(JobScope.KEEP_DEPENDENTS));
+        .filter(one -> (!recorded || BackupKeys.KEEP_DEPENDENTS.isOn(pass.seen.backup())) && !pass.seen.namespaceEnds() && Retention.ours(one) && !BackupKeys.KEEP_DEPENDENTS.isOn(one));
     pass.act(base.<BackupAction>map(BackupAction.KeepDependents::new).orElseGet(BackupAction.Release::new));
     pass.requeue = Pass.PROMPT;
     return base.isEmpty();

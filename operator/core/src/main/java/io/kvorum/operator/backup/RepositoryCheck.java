@@ -6,8 +6,8 @@ import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.desired.BackupJob.Kind;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.EventReason;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -86,7 +86,7 @@ final class RepositoryCheck {
 
   private boolean isNamedByUser() {
     Map<String, String> labels = pass.seen.backup().getMetadata().getLabels();
-    return labels == null || !labels.containsKey(Names.CLUSTER);
+    return labels == null || !labels.containsKey(ClusterKeys.CLUSTER.name());
   }
 
   private void ended(JobState job) {

@@ -11,13 +11,13 @@ import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BinaryOperator;
@@ -229,17 +229,12 @@ public final class Retention {
 
   /** Name of the schedule whose run it is; empty for none. */
   static String schedule(KvorumBackup backup) {
-    return label(backup, Names.SCHEDULE);
+    return BackupKeys.SCHEDULE.text(backup);
   }
 
   /** It was taken by itself, or cannot be told from a backup that was. */
   static boolean continuous(KvorumBackup backup) {
-    return label(backup, Names.CONTINUOUS).equals("true") && backup.getSpec().type() == Type.DELTA && backup.getSpec().destination() == null;
-  }
-
-  private static String label(KvorumBackup backup, String label) {
-    Map<String, String> labels = backup.getMetadata().getLabels();
-    return labels == null ? "" : labels.getOrDefault(label, "");
+    return BackupKeys.CONTINUOUS.value(backup).orElse(false) && backup.getSpec().type() == Type.DELTA && backup.getSpec().destination() == null;
   }
 
   private static String name(KvorumBackup backup) {

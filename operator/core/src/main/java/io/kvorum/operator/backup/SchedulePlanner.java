@@ -8,13 +8,14 @@ import io.kvorum.operator.crd.KvorumBackupScheduleSpec;
 import io.kvorum.operator.crd.KvorumBackupScheduleStatus;
 import io.kvorum.operator.crd.KvorumBackupSpec;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.ServerOptions;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.event.Readiness;
 import io.kvorum.operator.event.Readiness.State;
 import io.kvorum.operator.schedule.Cron;
+import io.kvorum.operator.shared.keys.BackupKeys;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -260,6 +261,6 @@ public final class SchedulePlanner {
     boolean verify = pass.spec.verify() != null && pass.count % pass.spec.verify().every() == 0;
     KvorumBackupSpec spec = new KvorumBackupSpec(
         pass.spec.clusterRef(), template.type(), template.destination(), template.encryptionKeySecretRef(), verify, template.deletionPolicy());
-    return new BackupAction.CreateBackup(name, spec, Map.of(Names.CLUSTER, pass.spec.clusterRef(), Names.SCHEDULE, pass.name));
+    return new BackupAction.CreateBackup(name, spec, Map.of(ClusterKeys.CLUSTER.name(), pass.spec.clusterRef(), BackupKeys.SCHEDULE.name(), pass.name));
   }
 }

@@ -12,6 +12,7 @@ import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
 import io.kvorum.operator.desired.ServerOptions;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Optional;
@@ -27,9 +28,6 @@ import java.util.stream.Stream;
  * @param uid of that object, so that the annotation changes when the object is restored
  */
 public record StoredStatus(String namespace, String name, String uid, KvorumBackupStatus status) {
-  /** The annotation that holds this record as JSON. */
-  public static final String ANNOTATION = Api.GROUP + "/stored-status";
-
   /** Reason of the condition Completed for a backup that was found by its name in a repository. */
   static final String FOUND = "FoundInRepository";
 
@@ -57,7 +55,7 @@ public record StoredStatus(String namespace, String name, String uid, KvorumBack
             metadata.getNamespace(), metadata.getName(), metadata.getUid(), copy.build());
     try {
       return Optional.of(JSON.writeValueAsString(stored))
-          .filter(text -> !digest(text).equals(digest(annotation(backup))));
+          .filter(text -> !digest(text).equals(digest(BackupKeys.STORED_STATUS.text(backup))));
     } catch (JsonProcessingException e) {
       throw new IllegalStateException(e);
     }
@@ -70,7 +68,7 @@ public record StoredStatus(String namespace, String name, String uid, KvorumBack
 
   /** Returns what the backup's annotation holds, or nothing if that is absent or unusable. */
   static Optional<StoredStatus> of(KvorumBackup backup, Instant at) {
-    String text = annotation(backup);
+    String text = BackupKeys.STORED_STATUS.text(backup);
     if (text.isEmpty()) {
       return Optional.empty();
     }
@@ -114,13 +112,7 @@ public record StoredStatus(String namespace, String name, String uid, KvorumBack
   }
 
   static boolean isPresentOn(KvorumBackup backup) {
-    return !annotation(backup).isEmpty();
-  }
-
-  private static String annotation(KvorumBackup backup) {
-    return Optional.ofNullable(backup.getMetadata().getAnnotations())
-        .map(annotations -> annotations.get(ANNOTATION))
-        .orElse("");
+    return !BackupKeys.STORED_STATUS.text(backup).isEmpty();
   }
 
   /** Returns false if the stored data may belong to another KvorumBackup, and is never deleted. */

@@ -22,6 +22,7 @@ import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.crd.PodTemplate;
 import io.kvorum.operator.crd.StandbySpec;
 import io.kvorum.operator.crd.TlsSpec;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -282,7 +283,7 @@ public final class BackupJob {
 
   /** Labels that find the Jobs of a backup. */
   public static Map<String, String> selector(String backup) {
-    return Map.of(Names.BACKUP, Names.label(backup));
+    return Map.of(BackupKeys.BACKUP.name(), Names.label(backup));
   }
 
   /** They have no label of a member's pod: no Service and no budget may find them. */
@@ -291,8 +292,8 @@ public final class BackupJob {
     labels.put(Names.INSTANCE, cluster.getMetadata().getName());
     labels.put("app.kubernetes.io/managed-by", Names.FIELD_MANAGER);
     labels.put("app.kubernetes.io/name", "kvorum-backup");
-    labels.put(Names.BACKUP, Names.label(run.backup()));
-    labels.put(Names.BACKUP_JOB, kind.text());
+    labels.put(BackupKeys.BACKUP.name(), Names.label(run.backup()));
+    labels.put(BackupKeys.BACKUP_JOB.name(), kind.text());
     return labels;
   }
 }

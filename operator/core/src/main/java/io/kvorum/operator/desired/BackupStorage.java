@@ -9,6 +9,7 @@ import io.fabric8.kubernetes.api.model.VolumeMount;
 import io.fabric8.kubernetes.api.model.VolumeMountBuilder;
 import io.kvorum.operator.crd.BackupSpec;
 import io.kvorum.operator.crd.BackupSpec.Destination;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -116,7 +117,7 @@ public record BackupStorage(Destination destination, String encryptionKeySecretR
   /** The pods that mount a PVC find each other by a label. Azure's webhook gives a workload identity only to pods that ask for it with a label. */
   Map<String, String> podLabels() {
     if (destination.pvc() != null) {
-      return Map.of(Names.BACKUP_CLAIM, Names.label(destination.pvc().claimName()));
+      return Map.of(BackupKeys.BACKUP_CLAIM.name(), Names.label(destination.pvc().claimName()));
     }
     return destination.azure() != null && !named(destination.credentialsSecretRef()) ? Map.of("azure.workload.identity/use", "true") : Map.of();
   }

@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudgetBuilder;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumMember;
 import io.kvorum.operator.crd.KvorumMemberStatus.Role;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;
@@ -56,7 +57,7 @@ public final class Budget {
         .withNewMinAvailable(minAvailable)
         .withUnhealthyPodEvictionPolicy(unhealthyPods)
         .withNewSelector()
-        .withMatchLabels(Map.of(Names.CLUSTER, name, Names.ROLE, Names.VOTER))
+        .withMatchLabels(Map.of(ClusterKeys.CLUSTER.name(), name, ClusterKeys.ROLE.name(), Names.VOTER))
         .endSelector()
         .endSpec()
         .build();

@@ -1,9 +1,9 @@
 package io.kvorum.operator.desired;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.BootstrapSpec;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.Map;
 import java.util.Optional;
 
@@ -12,9 +12,6 @@ import java.util.Optional;
  * and PVCs came from another cluster, so a later edit of that field must not replace it.
  */
 public final class InitialBootstrap {
-  /** Annotation of a cluster that has started: its UID, a space, and the field as JSON. */
-  private static final String ANNOTATION = Api.GROUP + "/initial-bootstrap";
-
   private InitialBootstrap() {}
 
   public static Optional<BootstrapSpec> of(KvorumCluster cluster) {
@@ -23,7 +20,7 @@ public final class InitialBootstrap {
       // A release that kept no such record has still noted that there was no bootstrap.
       boolean none =
           !cluster.known().clusterID().isEmpty()
-              && annotation(cluster, Names.BOOTSTRAP_HASH).equals("none");
+              && ClusterKeys.BOOTSTRAP_HASH.text(cluster).equals("none");
       return Optional.ofNullable(none ? null : cluster.getSpec().bootstrap());
     }
     try {
@@ -41,19 +38,14 @@ public final class InitialBootstrap {
     }
     String json =
         of(cluster).map(one -> KubernetesJson.mapper().valueToTree(one).toString()).orElse("null");
-    return Map.of(ANNOTATION, cluster.getMetadata().getUid() + " " + json);
+    return Map.of(
+        ClusterKeys.INITIAL_BOOTSTRAP.name(), cluster.getMetadata().getUid() + " " + json);
   }
 
   private static Optional<String> recorded(KvorumCluster cluster) {
     String prefix = cluster.getMetadata().getUid() + " ";
-    return Optional.of(annotation(cluster, ANNOTATION))
+    return Optional.of(ClusterKeys.INITIAL_BOOTSTRAP.text(cluster))
         .filter(text -> text.startsWith(prefix))
         .map(text -> text.substring(prefix.length()));
-  }
-
-  private static String annotation(KvorumCluster cluster, String name) {
-    return Optional.ofNullable(cluster.getMetadata().getAnnotations())
-        .map(all -> all.get(name))
-        .orElse("");
   }
 }

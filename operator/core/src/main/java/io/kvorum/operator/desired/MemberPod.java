@@ -25,6 +25,7 @@ import io.kvorum.operator.crd.KvorumMemberStatus;
 import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.crd.TlsSpec;
 import io.kvorum.operator.desired.Names.Plane;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -141,8 +142,8 @@ public final class MemberPod {
   /** The operator's own labels of a pod. They may change while it runs. */
   public static Map<String, String> labels(KvorumCluster cluster, KvorumMember member, boolean serving) {
     Map<String, String> labels = new LinkedHashMap<>(Names.labels(cluster.getMetadata().getName(), member.getSpec().memberName()));
-    labels.put(Names.ROLE, voter(member) ? Names.VOTER : Names.LEARNER);
-    labels.put(Names.SERVING, Boolean.toString(serving));
+    labels.put(ClusterKeys.ROLE.name(), voter(member) ? Names.VOTER : Names.LEARNER);
+    labels.put(ClusterKeys.SERVING.name(), Boolean.toString(serving));
     return labels;
   }
 
@@ -154,13 +155,13 @@ public final class MemberPod {
   private static Map<String, String> annotations(KvorumCluster cluster, KvorumMember member, Defaults defaults, MemberConfig.Beginning beginning) {
     // What is in the volume for temporary files is not missed: the cluster autoscaler may take the node away.
     Map<String, String> annotations = new LinkedHashMap<>(Map.of(Names.SAFE_TO_EVICT, "tmp"));
-    annotations.put(Names.TEMPLATE_HASH, TemplateHash.of(cluster, defaults, beginning.mode()));
-    annotations.put(Names.VERSION, cluster.acceptedVersion());
-    annotations.put(Names.IMAGE, image(cluster, defaults));
-    annotations.put(Names.START_MODE, beginning.mode().name());
-    annotations.put(Names.START_TOKEN, beginning.clusterToken());
-    annotations.put(Names.START_PEERS, String.join(",", beginning.initialPeers()));
-    annotations.put(Names.CONFIG_HASH, PodConfig.options(cluster, member.getSpec(), beginning).hash());
+    annotations.put(ClusterKeys.TEMPLATE_HASH.name(), TemplateHash.of(cluster, defaults, beginning.mode()));
+    annotations.put(ClusterKeys.VERSION.name(), cluster.acceptedVersion());
+    annotations.put(ClusterKeys.IMAGE.name(), image(cluster, defaults));
+    annotations.put(ClusterKeys.START_MODE.name(), ClusterKeys.START_MODE.encode(beginning.mode()));
+    annotations.put(ClusterKeys.START_TOKEN.name(), beginning.clusterToken());
+    annotations.put(ClusterKeys.START_PEERS.name(), ClusterKeys.START_PEERS.encode(beginning.initialPeers()));
+    annotations.put(ClusterKeys.CONFIG_HASH.name(), PodConfig.options(cluster, member.getSpec(), beginning).hash());
     return annotations;
   }
 
@@ -326,11 +327,11 @@ public final class MemberPod {
         .withLabels(
             UserMetadata.merge(
                 spec.podTemplate().labels(),
-                UserMetadata.merge(spec.jobTemplate().labels(), Map.of(Names.INSPECTION, cluster.getMetadata().getName(), Names.MEMBER, name))))
+                UserMetadata.merge(spec.jobTemplate().labels(), Map.of(ClusterKeys.INSPECTION.name(), cluster.getMetadata().getName(), ClusterKeys.MEMBER.name(), name))))
         .withAnnotations(
             UserMetadata.merge(
                 UserMetadata.merge(spec.podTemplate().annotations(), BackupJob.NO_CONSOLIDATION),
-                UserMetadata.merge(spec.jobTemplate().annotations(), Map.of(Names.TEMPLATE_HASH, TemplateHash.of(cluster, defaults)))))
+                UserMetadata.merge(spec.jobTemplate().annotations(), Map.of(ClusterKeys.TEMPLATE_HASH.name(), TemplateHash.of(cluster, defaults)))))
         .withOwnerReferences(owner)
         .endMetadata()
         .withSpec(

@@ -4,6 +4,7 @@ import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResourceBuilder;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.StandbySpec;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +24,7 @@ public final class Monitoring {
   public static GenericKubernetesResource serviceMonitor(KvorumCluster cluster) {
     String name = cluster.getMetadata().getName();
     Map<String, Object> spec = new LinkedHashMap<>();
-    spec.put("selector", Map.of("matchLabels", sorted(Map.of(Names.CLUSTER, name, "kvorum.io/service", "metrics"))));
+    spec.put("selector", Map.of("matchLabels", sorted(Map.of(ClusterKeys.CLUSTER.name(), name, ClusterKeys.SERVICE.name(), "metrics"))));
     spec.put("namespaceSelector", Map.of("matchNames", List.of(cluster.getMetadata().getNamespace())));
     spec.put("endpoints", List.of(sorted(Map.of("port", "metrics", "path", "/metrics", "interval", "15s"))));
     return resource(cluster, SERVICE_MONITOR, spec);

@@ -1,100 +1,11 @@
 package io.kvorum.operator.desired;
 
-import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
 /** Names of the objects of a cluster, their labels and annotations. Names of a cluster's objects and of its members' objects never meet. */
 public final class Names {
-  /** Label: name of the cluster. */
-  public static final String CLUSTER = Api.GROUP + "/cluster";
-
-  /** Label: name of the member. */
-  public static final String MEMBER = Api.GROUP + "/member";
-
-  /** Label of pods: {@link #VOTER} or {@link #LEARNER}. */
-  public static final String ROLE = Api.GROUP + "/role";
-
-  /** Label of pods: {@code true} puts a voter behind the client Service. */
-  public static final String SERVING = Api.GROUP + "/serving";
-
-  /** Label of a claim that was kept: id of the member that it belonged to. */
-  public static final String FORMER_MEMBER = Api.GROUP + "/former-member-id";
-
-  /** Annotation of a claim that was kept with its cluster: its member stopped after all others, so that nothing that was acknowledged is missing in it. */
-  public static final String STOPPED_LAST = Api.GROUP + "/stopped-last";
-
-  /** Annotation of the KvorumCluster and of its members' PVCs: the id of the cluster whose data they stand for. */
-  public static final String CLUSTER_ID = Api.GROUP + "/cluster-id";
-
-  /** Annotation of the same objects: a hash of the {@code spec.bootstrap} that this cluster had. */
-  public static final String BOOTSTRAP_HASH = Api.GROUP + "/bootstrap-hash";
-
-  /** Annotation of PVCs: the peer URL under which the data knows its member. */
-  public static final String PEER_URL = Api.GROUP + "/peer-url";
-
-  /** Annotation of a PVC that was kept when its cluster was deleted. The next cluster of that name adopts it. */
-  public static final String RETAINED = Api.GROUP + "/retained";
-
-  /** Label of pods that read a data directory: name of the cluster. They carry no {@link #CLUSTER}, so that no Service finds them. */
-  public static final String INSPECTION = Api.GROUP + "/inspection";
-
-  /** Label of Jobs of backups and their pods: backup, verify, delete or list. */
-  public static final String BACKUP_JOB = Api.GROUP + "/backup-job";
-
-  public static final String BACKUP_CLAIM = Api.GROUP + "/backup-claim";
-
-  /** Label of Jobs of backups and their pods: {@link #label} of the KvorumBackup's name. */
-  public static final String BACKUP = Api.GROUP + "/backup";
-
-  /** Annotation of pods: hash of the template that they were made from. */
-  public static final String TEMPLATE_HASH = Api.GROUP + "/template-hash";
-
-  /** Annotation of pods: the version of their image. */
-  public static final String VERSION = Api.GROUP + "/version";
-
-  /** Annotation of pods: the image that the operator asked for. An admission policy may rewrite the container's. */
-  public static final String IMAGE = Api.GROUP + "/image";
-
-  /** Annotation of PVCs: the storage class that the operator asked for, empty for the default one. An admission policy may rewrite the PVC's. */
-  public static final String STORAGE_CLASS = Api.GROUP + "/storage-class";
-
-  /** Annotation of pods: {@link io.kvorum.operator.crd.StartMode} that they were started in. */
-  public static final String START_MODE = Api.GROUP + "/start-mode";
-
-  /** Annotation of pods: the cluster token that they were started with. */
-  public static final String START_TOKEN = Api.GROUP + "/start-token";
-
-  /** Annotation of pods: the initial peers that they were started with, by commas. */
-  public static final String START_PEERS = Api.GROUP + "/start-peers";
-
-  /** Annotation of pods: hash of their configuration; a change makes the kubelet refresh the mounted files at once. */
-  public static final String CONFIG_HASH = Api.GROUP + "/config-hash";
-
-  /** Annotation of pods: hash of their certificate files, for the same reason. */
-  public static final String CERTIFICATES_HASH = Api.GROUP + "/certificates-hash";
-
-  /** Annotation of clusters: how long clients get for each step of a change of the CA. */
-  public static final String CA_OVERLAP = Api.GROUP + "/ca-overlap";
-
-  /** Annotation of clusters: how long a node must be usable before a member is moved to it, or "never". */
-  public static final String REBALANCE_AFTER = Api.GROUP + "/rebalance-after";
-
-  /** Annotation of an authority's secret: phase of its rotation. */
-  public static final String ROTATION_PHASE = Api.GROUP + "/rotation-phase";
-
-  /** Annotation of the operator's own authority: leaves issued before this moment are issued anew. */
-  public static final String LEAVES_AFTER = Api.GROUP + "/leaves-after";
-
-  /** Label of KvorumBackups: name of the KvorumBackupSchedule whose run it is. */
-  public static final String SCHEDULE = Api.GROUP + "/schedule";
-
-  /** Label of KvorumBackups with the value {@code true}: taken by itself, as spec.backup.delta of the cluster asks. */
-  public static final String CONTINUOUS = Api.GROUP + "/continuous";
-
-  /** Annotation of KvorumBackups: a verification is asked for under this name; answered when status.verification.request is equal. */
-  public static final String VERIFY = Api.GROUP + "/verify";
-
   /** Annotation of pods, the cluster autoscaler's: volumes of the node, by commas, that do not keep it from taking the node away. */
   public static final String SAFE_TO_EVICT = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes";
 
@@ -237,20 +148,20 @@ public final class Names {
     labels.put(INSTANCE, cluster);
     labels.put("app.kubernetes.io/managed-by", FIELD_MANAGER);
     labels.put("app.kubernetes.io/name", "kvorum");
-    labels.put(CLUSTER, cluster);
+    labels.put(ClusterKeys.CLUSTER.name(), cluster);
     return labels;
   }
 
   /** Labels that all objects of a member carry. */
   public static Map<String, String> labels(String cluster, String member) {
     Map<String, String> labels = labels(cluster);
-    labels.put(MEMBER, member);
+    labels.put(ClusterKeys.MEMBER.name(), member);
     return labels;
   }
 
   /** Selects the pods of a cluster, as a text. */
   public static String selector(String cluster) {
-    return CLUSTER + "=" + cluster;
+    return ClusterKeys.CLUSTER + "=" + cluster;
   }
 
   /** The two sides of a member that have certificates of their own. */

@@ -10,12 +10,14 @@ import io.fabric8.kubernetes.api.model.networking.v1.NetworkPolicyEgressRule;
 import io.fabric8.kubernetes.api.model.networking.v1.NetworkPolicyIngressRule;
 import io.fabric8.kubernetes.api.model.networking.v1.NetworkPolicyPeer;
 import io.fabric8.kubernetes.api.model.networking.v1.NetworkPolicyPort;
-import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.BackupSpec;
 import io.kvorum.operator.crd.BootstrapSpec;
 import io.kvorum.operator.crd.InjectionSpec;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.NetworkPolicySpec;
+import io.kvorum.operator.shared.keys.BackupKeys;
+import io.kvorum.operator.shared.keys.ClusterKeys;
+import io.kvorum.operator.shared.keys.InjectionKeys;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -207,17 +209,18 @@ public final class NetworkPolicies {
             .withValues(namespaces)
             .endMatchExpression()
             .build();
-    return List.of(new NetworkPolicyPeer(null, admitted, having(Api.GROUP + "/inject").build()));
+    return List.of(
+        new NetworkPolicyPeer(null, admitted, having(InjectionKeys.INJECT.name()).build()));
   }
 
   private static LabelSelector memberPods(KvorumCluster cluster) {
-    return having(Names.MEMBER)
-        .addToMatchLabels(Names.CLUSTER, cluster.getMetadata().getName())
+    return having(ClusterKeys.MEMBER.name())
+        .addToMatchLabels(ClusterKeys.CLUSTER.name(), cluster.getMetadata().getName())
         .build();
   }
 
   private static LabelSelector jobPods(KvorumCluster cluster) {
-    return having(Names.BACKUP_JOB)
+    return having(BackupKeys.BACKUP_JOB.name())
         .addToMatchLabels(Names.INSTANCE, cluster.getMetadata().getName())
         .build();
   }

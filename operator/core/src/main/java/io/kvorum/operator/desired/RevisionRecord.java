@@ -6,6 +6,7 @@ import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Revision.Effective;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -34,12 +35,6 @@ public record RevisionRecord(
   @JsonIgnoreProperties(ignoreUnknown = true)
   public record Failure(String id, String at, String cause) {}
 
-  /** The annotation of a KvorumCluster and of its KvorumMembers that holds the record. */
-  public static final String ANNOTATION = Api.GROUP + "/served-revision";
-
-  /** The annotation of a KvorumCluster with which the user forces one change. */
-  public static final String FORCE = Api.GROUP + "/force-revision";
-
   private static final int TOKEN_LENGTH = 8;
   private static final int PULL_SECRETS_MAX = 32;
 
@@ -61,7 +56,7 @@ public record RevisionRecord(
     try {
       return Optional.ofNullable(
               KubernetesJson.mapper()
-                  .readValue(annotation(object, ANNOTATION), RevisionRecord.class))
+                  .readValue(ClusterKeys.SERVED_REVISION.text(object), RevisionRecord.class))
           .filter(found -> !found.served.parsed().version().isEmpty())
           .filter(found -> Api.orEmpty(found.served.image()).contains(":"));
     } catch (JsonProcessingException | IllegalArgumentException _) {
@@ -81,14 +76,17 @@ public record RevisionRecord(
         .orElseGet(() -> new Effective(cluster, defaults));
   }
 
-  /** Returns the value of {@link #FORCE} for this change. It covers no later edit of the spec. */
+  /**
+   * Returns the value of {@code kvorum.io/force-revision} for this change. It covers no later edit
+   * of the spec.
+   */
   public static String forceToken(KvorumCluster cluster, Revision wanted) {
     return ServerOptions.sha256(cluster.getMetadata().getGeneration() + "/" + wanted.id())
         .substring(0, TOKEN_LENGTH);
   }
 
   public static boolean isForced(KvorumCluster cluster, Revision wanted) {
-    return annotation(cluster, FORCE).equals(forceToken(cluster, wanted));
+    return ClusterKeys.FORCE_REVISION.text(cluster).equals(forceToken(cluster, wanted));
   }
 
   /** Whether this member runs the wanted revision. An empty name stands for agents and Jobs. */
@@ -141,13 +139,8 @@ public record RevisionRecord(
     return new RevisionRecord(clusterUid, next, served.id(), "", kept, null);
   }
 
-  /** Returns the value of {@link #ANNOTATION}. */
+  /** Returns the value of {@code kvorum.io/served-revision}. */
   public String text() {
     return Revision.json(this);
-  }
-
-  private static String annotation(HasMetadata object, String name) {
-    var annotations = object.getMetadata().getAnnotations();
-    return annotations == null ? "" : annotations.getOrDefault(name, "");
   }
 }

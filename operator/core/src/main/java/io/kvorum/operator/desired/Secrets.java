@@ -13,8 +13,8 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.TlsSpec;
 import io.kvorum.operator.desired.Names.Plane;
 import io.kvorum.operator.observe.Observation.Certificates.Phase;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.nio.charset.StandardCharsets;
-import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -52,30 +52,20 @@ public final class Secrets {
     authority.other().ifPresent(other -> data.put(OTHER_KEY, other.key()));
     return secret(cluster, Names.authority(cluster.getMetadata().getName(), plane), Names.labels(cluster.getMetadata().getName()), TLS_TYPE, data)
         .editMetadata()
-        .addToAnnotations(Names.ROTATION_PHASE, authority.phase().name())
-        .addToAnnotations(Names.LEAVES_AFTER, authority.leavesAfter().toString())
+        .addToAnnotations(ClusterKeys.ROTATION_PHASE.name(), authority.phase().name())
+        .addToAnnotations(ClusterKeys.LEAVES_AFTER.name(), ClusterKeys.LEAVES_AFTER.encode(authority.leavesAfter()))
         .endMetadata()
         .build();
   }
 
   /** The authority that {@link #authority} stored. */
   public static Authority authority(Secret secret) {
-    Map<String, String> annotations = secret.getMetadata().getAnnotations() == null ? Map.of() : secret.getMetadata().getAnnotations();
     String other = value(secret, OTHER_CERTIFICATE);
     return new Authority(
-        Arrays.stream(Phase.values()).filter(phase -> phase.name().equals(annotations.get(Names.ROTATION_PHASE))).findFirst().orElse(Phase.STABLE),
+        Arrays.stream(Phase.values()).filter(phase -> phase.name().equals(ClusterKeys.ROTATION_PHASE.text(secret))).findFirst().orElse(Phase.STABLE),
         pair(secret),
         other.isEmpty() ? Optional.empty() : Optional.of(new KeyPairPem(other, value(secret, OTHER_KEY))),
-        timeOrEpoch(annotations.getOrDefault(Names.LEAVES_AFTER, "")));
-  }
-
-  /** An annotation that somebody has garbled counts as absent. */
-  private static Instant timeOrEpoch(String text) {
-    try {
-      return Instant.parse(text);
-    } catch (DateTimeException garbled) {
-      return Instant.EPOCH;
-    }
+        ClusterKeys.LEAVES_AFTER.value(secret).orElse(Instant.EPOCH));
   }
 
   /** A leaf beside what its holder trusts. */

@@ -8,6 +8,7 @@ import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.ServicesSpec;
 import io.kvorum.operator.crd.ServicesSpec.ServiceSpec;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -38,9 +39,9 @@ public final class Services {
 
   private static Service forClients(KvorumCluster cluster, String name, ServiceSpec wanted) {
     Map<String, String> selector = new LinkedHashMap<>();
-    selector.put(Names.CLUSTER, cluster.getMetadata().getName());
-    selector.put(Names.ROLE, Names.VOTER);
-    selector.put(Names.SERVING, "true");
+    selector.put(ClusterKeys.CLUSTER.name(), cluster.getMetadata().getName());
+    selector.put(ClusterKeys.ROLE.name(), Names.VOTER);
+    selector.put(ClusterKeys.SERVING.name(), "true");
     Service service = base(cluster, name, Map.of())
         .withNewSpec()
         .withType(
@@ -74,7 +75,7 @@ public final class Services {
         .withNewSpec()
         .withClusterIP("None")
         .withPublishNotReadyAddresses(true)
-        .withSelector(Map.of(Names.CLUSTER, name))
+        .withSelector(Map.of(ClusterKeys.CLUSTER.name(), name))
         .withPorts(peerPort(cluster), clientPort(cluster))
         .endSpec()
         .build();
@@ -83,11 +84,11 @@ public final class Services {
   /** All members' metrics, learners included. */
   static Service metrics(KvorumCluster cluster) {
     String name = cluster.getMetadata().getName();
-    return base(cluster, Names.metricsService(name), Map.of("kvorum.io/service", "metrics"))
+    return base(cluster, Names.metricsService(name), Map.of(ClusterKeys.SERVICE.name(), "metrics"))
         .withNewSpec()
         .withClusterIP("None")
         .withPublishNotReadyAddresses(true)
-        .withSelector(Map.of(Names.CLUSTER, name))
+        .withSelector(Map.of(ClusterKeys.CLUSTER.name(), name))
         .withPorts(port("metrics", PodConfig.METRICS_PORT))
         .endSpec()
         .build();

@@ -2,12 +2,13 @@ package io.kvorum.operator.desired;
 
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
-import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.PodTemplate;
 import io.kvorum.operator.crd.StorageSpec;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -18,9 +19,6 @@ import java.util.Optional;
  * operator's own keys are ignored.
  */
 public record SpecMetadata(Map<String, String> labels, Map<String, String> annotations) {
-  private static final String LABEL_KEYS = Api.GROUP + "/labels-from-spec";
-  private static final String ANNOTATION_KEYS = Api.GROUP + "/annotations-from-spec";
-
   public SpecMetadata {
     labels = UserMetadata.merge(labels, Map.of());
     labels.keySet().removeAll(Names.labels("").keySet());
@@ -76,13 +74,19 @@ public record SpecMetadata(Map<String, String> labels, Map<String, String> annot
       ObjectMeta found,
       Map<String, String> wantedLabels,
       Map<String, String> wantedAnnotations) {
-    String labelKeys = before.getAnnotations().getOrDefault(LABEL_KEYS, "");
-    String annotationKeys = before.getAnnotations().getOrDefault(ANNOTATION_KEYS, "");
+    String labelKeys =
+        before.getAnnotations().getOrDefault(ClusterKeys.LABELS_FROM_SPEC.name(), "");
+    String annotationKeys =
+        before.getAnnotations().getOrDefault(ClusterKeys.ANNOTATIONS_FROM_SPEC.name(), "");
     Map<String, String> labels = changes(found.getLabels(), labelKeys, wantedLabels);
     Map<String, String> annotations =
         changes(
             found.getAnnotations(),
-            String.join(",", annotationKeys, LABEL_KEYS, ANNOTATION_KEYS),
+            String.join(
+                ",",
+                annotationKeys,
+                ClusterKeys.LABELS_FROM_SPEC.name(),
+                ClusterKeys.ANNOTATIONS_FROM_SPEC.name()),
             wantedAnnotations);
     return labels.isEmpty() && annotations.isEmpty()
         ? Optional.empty()
@@ -106,10 +110,14 @@ public record SpecMetadata(Map<String, String> labels, Map<String, String> annot
   private Map<String, String> withKeyLists() {
     Map<String, String> all = new LinkedHashMap<>(annotations);
     if (!annotations.isEmpty()) {
-      all.put(ANNOTATION_KEYS, String.join(",", annotations.keySet()));
+      all.put(
+          ClusterKeys.ANNOTATIONS_FROM_SPEC.name(),
+          ClusterKeys.ANNOTATIONS_FROM_SPEC.encode(List.copyOf(annotations.keySet())));
     }
     if (!labels.isEmpty()) {
-      all.put(LABEL_KEYS, String.join(",", labels.keySet()));
+      all.put(
+          ClusterKeys.LABELS_FROM_SPEC.name(),
+          ClusterKeys.LABELS_FROM_SPEC.encode(List.copyOf(labels.keySet())));
     }
     return all;
   }

@@ -20,6 +20,7 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.crd.PodTemplate;
 import io.kvorum.operator.crd.SpreadSpec;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -78,9 +79,9 @@ public final class Spread {
     // A member also counts if this pod could not run on its node.
     limit.setNodeTaintsPolicy("Ignore");
     limit.setNodeAffinityPolicy("Ignore");
-    if (Names.VOTER.equals(pod.getMetadata().getLabels().get(Names.ROLE))) {
+    if (Names.VOTER.equals(pod.getMetadata().getLabels().get(ClusterKeys.ROLE.name()))) {
       // A pending learner may take the place of a voter that restarts, and must not lock it out.
-      limit.getLabelSelector().getMatchLabels().put(Names.ROLE, Names.VOTER);
+      limit.getLabelSelector().getMatchLabels().put(ClusterKeys.ROLE.name(), Names.VOTER);
     }
     pod.getSpec().getTopologySpreadConstraints().removeIf(other -> isHard(other, key));
     pod.getSpec().getTopologySpreadConstraints().add(limit);
@@ -177,7 +178,7 @@ public final class Spread {
         .withNewPodAffinityTerm()
         .withTopologyKey(key)
         .withNewLabelSelector()
-        .withMatchLabels(Map.of(Names.CLUSTER, cluster))
+        .withMatchLabels(Map.of(ClusterKeys.CLUSTER.name(), cluster))
         .endLabelSelector()
         .endPodAffinityTerm()
         .build();
@@ -190,7 +191,7 @@ public final class Spread {
         .withWhenUnsatisfiable(required ? "DoNotSchedule" : "ScheduleAnyway")
         .withNodeTaintsPolicy("Honor")
         .withNewLabelSelector()
-        .withMatchLabels(Map.of(Names.CLUSTER, cluster))
+        .withMatchLabels(Map.of(ClusterKeys.CLUSTER.name(), cluster))
         .endLabelSelector()
         .build();
   }

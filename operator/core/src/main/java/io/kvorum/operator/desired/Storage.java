@@ -4,6 +4,7 @@ import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaimBuilder;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.Map;
 import java.util.Objects;
 
@@ -24,7 +25,7 @@ public final class Storage {
         .withNamespace(cluster.getMetadata().getNamespace())
         .withLabels(Names.labels(cluster.getMetadata().getName(), member))
         .removeFromLabels(Names.INSTANCE)
-        .addToAnnotations(Names.STORAGE_CLASS, Objects.requireNonNullElse(cluster.getSpec().storage().storageClassName(), ""))
+        .addToAnnotations(ClusterKeys.STORAGE_CLASS.name(), Objects.requireNonNullElse(cluster.getSpec().storage().storageClassName(), ""))
         .endMetadata()
         .withNewSpec()
         .withAccessModes("ReadWriteOnce")
@@ -44,7 +45,7 @@ public final class Storage {
         .withName(Names.copyOf(original.getMetadata().getName()))
         .withNamespace(original.getMetadata().getNamespace())
         .withLabels(Names.labels(cluster.getMetadata().getName()))
-        .addToLabels(Names.FORMER_MEMBER, memberId.isEmpty() ? member : memberId)
+        .addToLabels(ClusterKeys.FORMER_MEMBER_ID.name(), memberId.isEmpty() ? member : memberId)
         .removeFromLabels(Names.INSTANCE)
         .endMetadata()
         .withNewSpec()

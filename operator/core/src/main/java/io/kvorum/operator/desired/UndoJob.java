@@ -6,6 +6,7 @@ import io.fabric8.kubernetes.api.model.OwnerReference;
 import io.fabric8.kubernetes.api.model.PodSpec;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,8 +41,8 @@ public record UndoJob(Job job, List<String> options) {
     Job job = BackupJob.verify(cluster, defaults, run, bytes);
     job.getSpec().setTtlSecondsAfterFinished(0);
     for (var labelled : List.of(job.getMetadata(), job.getSpec().getTemplate().getMetadata())) {
-      labelled.getLabels().remove(Names.BACKUP);
-      labelled.getLabels().put(Names.BACKUP_JOB, "undo");
+      labelled.getLabels().remove(BackupKeys.BACKUP.name());
+      labelled.getLabels().put(BackupKeys.BACKUP_JOB.name(), "undo");
     }
     PodSpec pod = job.getSpec().getTemplate().getSpec();
     pod.setSecurityContext(member.getSecurityContext());

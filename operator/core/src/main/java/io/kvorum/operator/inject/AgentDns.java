@@ -3,6 +3,7 @@ package io.kvorum.operator.inject;
 import io.fabric8.kubernetes.api.model.PodSpec;
 import io.kvorum.operator.dns.ClusterDns;
 import io.kvorum.operator.inject.Outcome.Operation;
+import io.kvorum.operator.shared.keys.InjectionKeys;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,10 +34,10 @@ record AgentDns(SortedSet<Integer> ports, Optional<PodResolver> resolver, Durati
     asked.port().ifPresent(ports::add);
     if (version.isBefore04()) {
       if (asked.resolver()) {
-        warnings.accept(version.ignores(Annotations.DNS));
+        warnings.accept(version.ignores(InjectionKeys.DNS.name()));
       }
       if (asked.keepExpired().isPositive()) {
-        warnings.accept(version.ignores(Annotations.DNS_KEEP_EXPIRED));
+        warnings.accept(version.ignores(InjectionKeys.DNS_KEEP_EXPIRED.name()));
       }
       return new AgentDns(ports, Optional.empty(), Duration.ZERO);
     }

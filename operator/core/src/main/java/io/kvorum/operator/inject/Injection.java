@@ -25,6 +25,7 @@ import io.kvorum.operator.desired.Revision;
 import io.kvorum.operator.desired.RevisionRecord;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.inject.Outcome.Operation;
+import io.kvorum.operator.shared.keys.InjectionKeys;
 import io.kvorum.operator.workload.AgentSecret;
 import io.kvorum.operator.workload.CredentialChoice;
 import io.kvorum.operator.workload.Declaration;
@@ -91,7 +92,7 @@ public final class Injection {
     }
     Optional<Wishes.Reading> reading = Wishes.read(pod, namespace);
     if (reading.isEmpty()) {
-      return new Outcome.Refused(List.of("the label " + Declaration.INJECT + " does not contain a valid name of a KvorumCluster"));
+      return new Outcome.Refused(List.of("the label " + InjectionKeys.INJECT + " does not contain a valid name of a KvorumCluster"));
     }
     Optional<KvorumCluster> cluster = facts.cluster(reading.get().wish().declaration().cluster());
     if (cluster.isEmpty() && reading.get().wish().declaration().cluster().name().equalsIgnoreCase("false")) {
@@ -124,7 +125,7 @@ public final class Injection {
       annotations.putAll(mesh.annotations());
     });
     if (!added.isEmpty()) {
-      annotations.put(Annotations.WARNINGS, lines(Stream.concat(warnings(pod).stream(), added.stream()).toList()));
+      annotations.put(InjectionKeys.INJECTION_WARNINGS.name(), lines(Stream.concat(warnings(pod).stream(), added.stream()).toList()));
     }
     if (!annotations.isEmpty()) {
       annotate(patch, pod, annotations);
@@ -134,13 +135,13 @@ public final class Injection {
 
   /** Returns the warnings that the pod got with its agent. */
   public static List<String> warnings(Pod pod) {
-    return annotations(pod).getOrDefault(Annotations.WARNINGS, "").lines().toList();
+    return annotations(pod).getOrDefault(InjectionKeys.INJECTION_WARNINGS.name(), "").lines().toList();
   }
 
   private Outcome inject(KvorumCluster cluster, Workload workload, Optional<RegisteredPort> port, InjectionContext facts, Defaults defaults) {
     Quantity memory = wish.resources().getLimits().getOrDefault("memory", SAFE_JVM_MEMORY);
     if (memory.compareTo(SAFE_JVM_MEMORY) < 0 && !Images.hasNativeAgents(cluster, defaults)) {
-      String risk = Annotations.RESOURCES + ": an agent on the JVM can be OOMKilled with " + memory + " of memory; allow at least " + SAFE_JVM_MEMORY;
+      String risk = InjectionKeys.AGENT_RESOURCES + ": an agent on the JVM can be OOMKilled with " + memory + " of memory; allow at least " + SAFE_JVM_MEMORY;
       if (memory.compareTo(MIN_JVM_MEMORY) < 0) {
         return new Outcome.Refused(List.of(risk));
       }
@@ -154,8 +155,8 @@ public final class Injection {
     if (!share.problems().isEmpty()) {
       return new Outcome.Refused(share.problems());
     }
-    if (annotations(pod).containsKey(Annotations.RESOURCES)) {
-      share.reductions().forEach(reduction -> warnings.add(Annotations.RESOURCES + ": " + reduction));
+    if (annotations(pod).containsKey(InjectionKeys.AGENT_RESOURCES.name())) {
+      share.reductions().forEach(reduction -> warnings.add(InjectionKeys.AGENT_RESOURCES + ": " + reduction));
     }
     return patch(
         new Sidecar(
@@ -200,19 +201,19 @@ public final class Injection {
     if (hostNetwork() && spec().getContainers().stream().anyMatch(one -> user(one).isEmpty())) {
       problems.add("the pod uses its host's network; set runAsUser for each container, so that the agent can refuse other processes of the node");
     }
-    free(wish.port(), Annotations.PORT);
-    wish.dns().port().ifPresent(port -> free(port, Annotations.DNS_PORT));
-    wish.metricsPort().ifPresent(port -> free(port, Annotations.METRICS_PORT));
+    free(wish.port(), InjectionKeys.AGENT_PORT.name());
+    wish.dns().port().ifPresent(port -> free(port, InjectionKeys.DNS_PORT.name()));
+    wish.metricsPort().ifPresent(port -> free(port, InjectionKeys.AGENT_METRICS_PORT.name()));
     if (wish.metricsPort().equals(OptionalInt.of(wish.port())) || (wish.metricsPort().isPresent() && wish.metricsPort().equals(wish.dns().port()))) {
-      problems.add(Annotations.METRICS_PORT + " must differ from the agent's other ports");
+      problems.add(InjectionKeys.AGENT_METRICS_PORT + " must differ from the agent's other ports");
     }
     if (wish.dns().port().equals(OptionalInt.of(wish.port()))) {
-      problems.add(Annotations.DNS_PORT + " must differ from the agent's client port");
+      problems.add(InjectionKeys.DNS_PORT + " must differ from the agent's client port");
     }
     if (hostNetwork() && wish.dns().port().isPresent()) {
-      problems.add(Annotations.DNS_PORT + " cannot be used in the host's network, where every process of the node could query it");
+      problems.add(InjectionKeys.DNS_PORT + " cannot be used in the host's network, where every process of the node could query it");
     }
-    wish.dns().port().ifPresent(port -> UnprivilegedPorts.obstacle(spec(), port).ifPresent(why -> problems.add(Annotations.DNS_PORT + ": " + why)));
+    wish.dns().port().ifPresent(port -> UnprivilegedPorts.obstacle(spec(), port).ifPresent(why -> problems.add(InjectionKeys.DNS_PORT + ": " + why)));
     for (Volume volume : spec().getVolumes()) {
       if (List.of(Sidecar.CREDENTIALS, Sidecar.DATA, Sidecar.LABEL).contains(volume.getName())) {
         problems.add("the volume name " + volume.getName() + " is reserved for the agent");
@@ -341,7 +342,7 @@ public final class Injection {
     long grace = spec().getTerminationGracePeriodSeconds() == null ? DEFAULT_GRACE : spec().getTerminationGracePeriodSeconds();
     int asked = wish.registration().orElseThrow().drainSeconds().orElse(DEFAULT_DRAIN);
     long seconds = Math.min(asked, grace / 2);
-    String shortened = Annotations.DRAIN_SECONDS + ": " + seconds + " instead of " + asked + ", because at most half of terminationGracePeriodSeconds is used";
+    String shortened = InjectionKeys.DRAIN_SECONDS + ": " + seconds + " instead of " + asked + ", because at most half of terminationGracePeriodSeconds is used";
     if (seconds < asked && !warnings.contains(shortened)) {
       warnings.add(shortened);
     }
@@ -367,7 +368,7 @@ public final class Injection {
     String others = annotations(pod).getOrDefault(Names.SAFE_TO_EVICT, "");
     added.put(Names.SAFE_TO_EVICT, others.isBlank() ? Sidecar.DATA : others + "," + Sidecar.DATA);
     if (!warnings.isEmpty()) {
-      added.put(Annotations.WARNINGS, lines(warnings));
+      added.put(InjectionKeys.INJECTION_WARNINGS.name(), lines(warnings));
     }
     annotate(patch, pod, added);
   }

@@ -3,6 +3,7 @@ package io.kvorum.operator.inject;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.Probe;
 import io.kvorum.operator.desired.ContainerArguments;
+import io.kvorum.operator.shared.keys.InjectionKeys;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -34,7 +35,7 @@ final class LegacyProbeArguments {
     Optional<Probe> probe = port.container().map(Container::getReadinessProbe);
     Optional<String> url = Optional.of(annotated).filter(URL.asMatchPredicate());
     if (url.isEmpty() && !annotated.isEmpty()) {
-      warnings.accept(version.ignores("this value of " + Annotations.REGISTER_READINESS));
+      warnings.accept(version.ignores("this value of " + InjectionKeys.REGISTER_READINESS));
     }
     if (url.isEmpty() && probe.isPresent()) {
       Container container = port.container().orElseThrow();
@@ -47,7 +48,7 @@ final class LegacyProbeArguments {
                     container.getName(),
                     version.text(),
                     port.number(),
-                    Annotations.REGISTER_READINESS));
+                    InjectionKeys.REGISTER_READINESS.name()));
       } else if (probe.map(Probe::getTimeoutSeconds).orElse(1) > 1) {
         warnings.accept(version.ignores("timeoutSeconds of the readinessProbe"));
       }

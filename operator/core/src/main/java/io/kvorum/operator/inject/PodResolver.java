@@ -8,6 +8,7 @@ import io.fabric8.kubernetes.api.model.PodSpec;
 import io.kvorum.operator.dns.ClusterDns;
 import io.kvorum.operator.dns.IpAddresses;
 import io.kvorum.operator.inject.Outcome.Operation;
+import io.kvorum.operator.shared.keys.InjectionKeys;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -76,13 +77,13 @@ record PodResolver(List<String> upstreams, PodDNSConfig config) {
                     Optional.of(LOOP)
                         .filter(_ -> ServiceMesh.capturesForwardedQueries(spec, fallback)));
     if (obstacle.isPresent()) {
-      warnings.accept(Annotations.DNS + " is ignored, because " + obstacle.get());
+      warnings.accept(InjectionKeys.DNS + " is ignored, because " + obstacle.get());
       return Optional.empty();
     }
     boolean rotates = hasOption(original.getOptions(), "rotate");
     if (fallback && rotates) {
       warnings.accept(
-          Annotations.DNS_FALLBACK
+          InjectionKeys.DNS_FALLBACK
               + " is ignored, because the option rotate would send queries for services to the"
               + " other nameservers; remove that option from dnsConfig");
     }
@@ -91,7 +92,7 @@ record PodResolver(List<String> upstreams, PodDNSConfig config) {
         .forEach(
             container ->
                 warnings.accept(
-                    Annotations.DNS
+                    InjectionKeys.DNS
                         + " does not affect the container "
                         + container.getName()
                         + ", because it mounts its own /etc/resolv.conf"));
@@ -133,7 +134,9 @@ record PodResolver(List<String> upstreams, PodDNSConfig config) {
             one ->
                 one.getPorts().stream().anyMatch(p -> Objects.equals(p.getContainerPort(), PORT)))
         .findFirst()
-        .map(one -> "the container " + one.getName() + " uses port 53; use " + Annotations.DNS_PORT)
+        .map(
+            one ->
+                "the container " + one.getName() + " uses port 53; use " + InjectionKeys.DNS_PORT)
         .or(() -> UnprivilegedPorts.obstacle(spec, PORT));
   }
 
@@ -214,7 +217,7 @@ record PodResolver(List<String> upstreams, PodDNSConfig config) {
     boolean agentFirst = first.getName().equals(Sidecar.CONTAINER);
     boolean hasFallback = nameservers.size() > 1;
     if (ServiceMesh.capturesForwardedQueries(spec, hasFallback || !agentFirst)) {
-      warnings.accept(Annotations.DNS + " is ignored, because " + LOOP);
+      warnings.accept(InjectionKeys.DNS + " is ignored, because " + LOOP);
       return Optional.of(Operation.add(NAMESERVERS, upstreams.get()));
     }
     if (agentFirst || hasFallback) {
@@ -224,7 +227,7 @@ record PodResolver(List<String> upstreams, PodDNSConfig config) {
         "the container "
             + first.getName()
             + " starts before the agent, so the pod gets "
-            + Annotations.DNS_FALLBACK
+            + InjectionKeys.DNS_FALLBACK
             + "; programs that use musl or the option rotate can then fail to resolve services");
     return Optional.of(Operation.add(NAMESERVERS, afterAgent(upstreams.get())));
   }

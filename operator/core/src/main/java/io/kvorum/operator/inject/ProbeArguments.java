@@ -3,6 +3,7 @@ package io.kvorum.operator.inject;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.Probe;
 import io.kvorum.operator.desired.ContainerArguments;
+import io.kvorum.operator.shared.keys.InjectionKeys;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -81,7 +82,7 @@ final class ProbeArguments {
               + " runs a command, which the agent cannot do; it checks instead that port "
               + port.number()
               + " is open. To check something else, set "
-              + Annotations.REGISTER_READINESS);
+              + InjectionKeys.REGISTER_READINESS);
     } else {
       add(flag, annotated);
     }

@@ -3,6 +3,7 @@ package io.kvorum.operator.inject;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.ContainerPort;
 import io.fabric8.kubernetes.api.model.PodSpec;
+import io.kvorum.operator.shared.keys.InjectionKeys;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -50,13 +51,13 @@ record RegisteredPort(int number, Optional<Container> container, Map<String, Int
         return Optional.of(of(spec, number, ownerOfUndeclared(spec, number)));
       }
       problems.accept(
-          Annotations.REGISTER_PORT + " must be a number from 1 to 65535, not " + wanted);
+          InjectionKeys.REGISTER_PORT + " must be a number from 1 to 65535, not " + wanted);
     } else if (!wanted.isEmpty()) {
       String who = chosen.isEmpty() ? "no container has" : "several containers have";
-      problems.accept(Annotations.REGISTER_PORT + ": " + who + " a TCP port " + wanted);
+      problems.accept(InjectionKeys.REGISTER_PORT + ": " + who + " a TCP port " + wanted);
     } else {
       String what = regular.isEmpty() ? "no TCP port" : "several TCP ports";
-      problems.accept("the containers declare " + what + "; set " + Annotations.REGISTER_PORT);
+      problems.accept("the containers declare " + what + "; set " + InjectionKeys.REGISTER_PORT);
     }
     return Optional.empty();
   }

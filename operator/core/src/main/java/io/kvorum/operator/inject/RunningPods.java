@@ -16,6 +16,7 @@ import io.fabric8.kubernetes.api.model.apps.ReplicaSet;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.kvorum.operator.desired.KubernetesJson;
+import io.kvorum.operator.shared.keys.InjectionKeys;
 import io.kvorum.operator.workload.CredentialChoice;
 import io.kvorum.operator.workload.Declaration;
 import io.kvorum.operator.workload.ServedTemplates;
@@ -130,7 +131,8 @@ public final class RunningPods {
   }
 
   static boolean asksForAgent(Pod pod) {
-    String cluster = pod.getMetadata().getLabels().getOrDefault(Declaration.INJECT, "false");
+    String cluster =
+        pod.getMetadata().getLabels().getOrDefault(InjectionKeys.INJECT.name(), "false");
     return !cluster.equalsIgnoreCase("false");
   }
 
@@ -148,7 +150,7 @@ public final class RunningPods {
     if (own == null) {
       return new LabelSelectorBuilder()
           .addToMatchExpressions(
-              new LabelSelectorRequirement(Declaration.INJECT, "Exists", List.of()))
+              new LabelSelectorRequirement(InjectionKeys.INJECT.name(), "Exists", List.of()))
           .build();
     }
     LabelSelector all = new LabelSelectorBuilder(own).build();

@@ -29,8 +29,8 @@ import io.kvorum.operator.desired.MemberPod;
 import io.kvorum.operator.desired.PodConfig;
 import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.plan.WriteRefusal;
+import io.kvorum.operator.shared.keys.InjectionKeys;
 import io.kvorum.operator.workload.AgentSecret;
-import io.kvorum.operator.workload.Declaration;
 import io.kvorum.operator.workload.Workload;
 import java.util.ArrayList;
 import java.util.List;
@@ -266,7 +266,7 @@ record Sidecar(
         new VolumeBuilder().withName(CREDENTIALS).withNewSecret().withSecretName(workload.secret()).withDefaultMode(CREDENTIALS_MODE).endSecret().build());
     volumes.add(new VolumeBuilder().withName(DATA).withNewEmptyDir().endEmptyDir().build());
     if (hasHttpHooks()) {
-      String field = "metadata.labels['" + Declaration.INJECT + "']";
+      String field = "metadata.labels['" + InjectionKeys.INJECT + "']";
       volumes.add(new VolumeBuilder().withName(LABEL).withNewDownwardAPI().addNewItem().withPath("inject").withNewFieldRef("v1", field).endItem().endDownwardAPI().build());
     }
     return volumes;

@@ -5,6 +5,8 @@ import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.api.model.ResourceRequirements;
 import io.fabric8.kubernetes.api.model.ResourceRequirementsBuilder;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.shared.keys.InjectionKeys;
+import io.kvorum.operator.shared.keys.Key;
 import io.kvorum.operator.workload.Declaration;
 import io.kvorum.operator.workload.Verdict;
 import java.math.BigDecimal;
@@ -23,16 +25,12 @@ public final class Wishes {
   /** The agent's port when none is asked for. */
   public static final int DEFAULT_PORT = 2379;
 
-  private static final int MIN_PORT = 1024;
   private static final int MAX_PORT = 65_535;
-  private static final int MAX_DRAIN = 3_600;
   private static final int MAX_ENTRIES = 64;
   private static final Pattern PORT_NAME = Pattern.compile("[0-9]{1,5}|[a-z0-9]([-a-z0-9]{0,13}[a-z0-9])?");
   private static final Pattern METADATA_KEY = Pattern.compile("[A-Za-z0-9]([-A-Za-z0-9_.]{0,62})");
   private static final Pattern READINESS = Pattern.compile("none|(https?|h2c|tcp|grpcs?)://(?:127\\.0\\.0\\.1|localhost|\\[::1])?:([0-9]{1,5})(/[!-~]{0,1024})?");
   private static final Pattern BAD_ESCAPE = Pattern.compile("%(?![0-9A-Fa-f]{2})");
-  private static final Pattern DURATION = Pattern.compile("0|(?=.)([0-9]{1,5}h)?([0-9]{1,5}m)?([0-9]{1,5}s)?");
-  private static final Duration MAX_KEEP_EXPIRED = Duration.ofHours(24);
   private static final Pattern QUANTITY = Pattern.compile("[0-9]{1,15}(\\.[0-9]{1,9})?(m|[kMGTPE]|[KMGTPE]i)?");
   private static final List<String> RESOURCES = List.of("cpu", "memory", "ephemeral-storage");
   private static final Quantity DEFAULT_CPU = new Quantity("50m");
@@ -73,46 +71,32 @@ public final class Wishes {
 
   private Wish wish(Declaration declaration) {
     List<String> mirror = mirror(declaration);
-    int port = number(Annotations.PORT, MIN_PORT, MAX_PORT).orElse(DEFAULT_PORT);
-    boolean staleReads = flag(Annotations.STALE_READS);
+    int port = number(InjectionKeys.AGENT_PORT).orElse(DEFAULT_PORT);
+    boolean staleReads = value(InjectionKeys.STALE_READS).orElse(false);
     if (staleReads && mirror.isEmpty()) {
-      problems.add(Annotations.STALE_READS + " needs at least one mirrored prefix");
+      problems.add(InjectionKeys.STALE_READS + " needs at least one mirrored prefix");
     }
     return new Wish(
-        declaration, mirror, port, number(Annotations.METRICS_PORT, MIN_PORT, MAX_PORT), resources(), staleReads, dns(),
-        flag(Annotations.CONTINUOUS_READINESS), registration(declaration));
+        declaration, mirror, port, number(InjectionKeys.AGENT_METRICS_PORT), resources(), staleReads, dns(),
+        value(InjectionKeys.CONTINUOUS_READINESS).orElse(false), registration(declaration));
   }
 
   private Wish.Dns dns() {
-    Wish.Dns dns = new Wish.Dns(number(Annotations.DNS_PORT, 1, MAX_PORT), flag(Annotations.DNS), flag(Annotations.DNS_FALLBACK), keepExpired());
+    Wish.Dns dns = new Wish.Dns(number(InjectionKeys.DNS_PORT), value(InjectionKeys.DNS).orElse(false), value(InjectionKeys.DNS_FALLBACK).orElse(false),
+        value(InjectionKeys.DNS_KEEP_EXPIRED).orElse(Duration.ZERO));
     // An explicit "false" switches DNS off without making its options a mistake.
-    if (dns.fallback() && !annotations.containsKey(Annotations.DNS)) {
-      problems.add(Annotations.DNS_FALLBACK + " needs " + Annotations.DNS);
+    if (dns.fallback() && !annotations.containsKey(InjectionKeys.DNS.name())) {
+      problems.add(InjectionKeys.DNS_FALLBACK + " needs " + InjectionKeys.DNS);
     }
-    if (dns.keepExpired().isPositive() && !annotations.containsKey(Annotations.DNS) && !annotations.containsKey(Annotations.DNS_PORT)) {
-      problems.add(Annotations.DNS_KEEP_EXPIRED + " needs " + Annotations.DNS + " or " + Annotations.DNS_PORT);
+    if (dns.keepExpired().isPositive() && !annotations.containsKey(InjectionKeys.DNS.name()) && !annotations.containsKey(InjectionKeys.DNS_PORT.name())) {
+      problems.add(InjectionKeys.DNS_KEEP_EXPIRED + " needs " + InjectionKeys.DNS + " or " + InjectionKeys.DNS_PORT);
     }
     return dns;
   }
 
-  private Duration keepExpired() {
-    String value = annotations.getOrDefault(Annotations.DNS_KEEP_EXPIRED, "0").strip();
-    if (value.equals("1d")) {
-      return Duration.ofDays(1);
-    }
-    if (DURATION.matcher(value).matches()) {
-      Duration duration = value.equals("0") ? Duration.ZERO : Duration.parse("PT" + value);
-      if (duration.compareTo(MAX_KEEP_EXPIRED) <= 0) {
-        return duration;
-      }
-    }
-    problems.add(Annotations.DNS_KEEP_EXPIRED + " must be a duration of at most 24h, such as 90s or 5m, not \"" + value + "\"");
-    return Duration.ZERO;
-  }
-
   /** The agent would not start with a URL that it cannot parse, and neither would the application. */
   private String readiness() {
-    String value = text(Annotations.REGISTER_READINESS, READINESS);
+    String value = text(InjectionKeys.REGISTER_READINESS.name(), READINESS);
     Matcher url = READINESS.matcher(value);
     if (!url.matches() || url.group(1) == null) {
       return value;
@@ -120,7 +104,7 @@ public final class Wishes {
     int port = Integer.parseInt(url.group(2));
     String path = url.group(3) == null ? "/" : url.group(3);
     if (port < 1 || port > MAX_PORT || (url.group(1).equals("tcp") && !path.equals("/")) || (url.group(1).startsWith("grpc") && BAD_ESCAPE.matcher(path).find())) {
-      problems.add(Annotations.REGISTER_READINESS + " has an invalid value: \"" + value + "\"");
+      problems.add(InjectionKeys.REGISTER_READINESS + " has an invalid value: \"" + value + "\"");
       return "";
     }
     return value;
@@ -129,27 +113,27 @@ public final class Wishes {
   private Optional<Wish.Registration> registration(Declaration declaration) {
     if (declaration.service().isEmpty()) {
       annotations.keySet().stream()
-          .filter(name -> name.startsWith(Declaration.REGISTER + "-"))
+          .filter(name -> name.startsWith(InjectionKeys.REGISTER + "-"))
           .sorted()
-          .forEach(name -> problems.add(name + " needs " + Declaration.REGISTER));
+          .forEach(name -> problems.add(name + " needs " + InjectionKeys.REGISTER));
       return Optional.empty();
     }
     return Optional.of(
         new Wish.Registration(
-            text(Annotations.REGISTER_PORT, PORT_NAME), metadata(), readiness(), number(Annotations.DRAIN_SECONDS, 0, MAX_DRAIN)));
+            text(InjectionKeys.REGISTER_PORT.name(), PORT_NAME), metadata(), readiness(), number(InjectionKeys.DRAIN_SECONDS)));
   }
 
   /** What its user can read: an agent whose copy is refused serves nothing of it. */
   private List<String> mirror(Declaration declaration) {
-    String value = annotations.get(Annotations.MIRROR);
+    String value = annotations.get(InjectionKeys.MIRROR.name());
     if (value == null) {
       return declaration.prefixes().stream().sorted().toList();
     }
-    List<String> mirror = entries(Annotations.MIRROR, value).stream().distinct().toList();
+    List<String> mirror = entries(InjectionKeys.MIRROR, value).stream().distinct().toList();
     for (String prefix : mirror) {
       boolean readable = prefix.startsWith(Verdict.SERVICES) || declaration.prefixes().stream().anyMatch(prefix::startsWith);
       if (!readable) {
-        problems.add(Annotations.MIRROR + ": \"" + prefix + "\" is not part of " + Declaration.PREFIXES + " or " + Verdict.SERVICES);
+        problems.add(InjectionKeys.MIRROR + ": \"" + prefix + "\" is not part of " + InjectionKeys.PREFIXES + " or " + Verdict.SERVICES);
       }
     }
     return mirror;
@@ -165,35 +149,25 @@ public final class Wishes {
     return value;
   }
 
-  private OptionalInt number(String name, int min, int max) {
-    String value = annotations.get(name);
-    if (value == null) {
-      return OptionalInt.empty();
+  private <T> Optional<T> value(Key<T> key) {
+    String text = annotations.get(key.name());
+    Optional<T> value = Optional.ofNullable(text).flatMap(key::decode);
+    if (text != null && value.isEmpty()) {
+      problems.add(key + " must be " + key.codec().type() + ", not \"" + text + "\"");
     }
-    if (value.strip().matches(name.equals(Annotations.DRAIN_SECONDS) ? "[0-9]{1,9}s?" : "[0-9]{1,9}")) {
-      int number = Integer.parseInt(value.strip().replace("s", ""));
-      if (number >= min && number <= max) {
-        return OptionalInt.of(number);
-      }
-    }
-    problems.add(name + " must be a number from " + min + " to " + max + ", not \"" + value + "\"");
-    return OptionalInt.empty();
+    return value;
   }
 
-  private boolean flag(String name) {
-    String value = annotations.getOrDefault(name, "false").strip();
-    if (!value.equalsIgnoreCase("true") && !value.equalsIgnoreCase("false")) {
-      problems.add(name + " must be true or false, not \"" + value + "\"");
-    }
-    return value.equalsIgnoreCase("true");
+  private OptionalInt number(Key<Integer> key) {
+    return value(key).stream().mapToInt(Integer::intValue).findFirst();
   }
 
   private Map<String, String> metadata() {
     Map<String, String> metadata = new LinkedHashMap<>();
-    for (String part : entries(Annotations.REGISTER_METADATA, annotations.getOrDefault(Annotations.REGISTER_METADATA, ""))) {
+    for (String part : entries(InjectionKeys.REGISTER_METADATA, annotations.getOrDefault(InjectionKeys.REGISTER_METADATA.name(), ""))) {
       int equals = part.indexOf('=');
       if (equals < 0 || !METADATA_KEY.matcher(part.substring(0, equals).strip()).matches()) {
-        problems.add(Annotations.REGISTER_METADATA + ": \"" + part + "\" is not KEY=VALUE");
+        problems.add(InjectionKeys.REGISTER_METADATA + ": \"" + part + "\" is not KEY=VALUE");
       } else {
         metadata.put(part.substring(0, equals).strip(), part.substring(equals + 1).strip());
       }
@@ -202,8 +176,8 @@ public final class Wishes {
   }
 
   /** Returns the stripped parts between commas and line breaks, without empty ones. */
-  private List<String> entries(String name, String value) {
-    List<String> parts = Declaration.items(value);
+  private List<String> entries(Key<List<String>> name, String value) {
+    List<String> parts = name.decode(value).orElseThrow();
     if (parts.size() > MAX_ENTRIES) {
       problems.add(name + " has more than " + MAX_ENTRIES + " entries");
       return List.of();
@@ -212,14 +186,14 @@ public final class Wishes {
   }
 
   private ResourceRequirements resources() {
-    String value = annotations.getOrDefault(Annotations.RESOURCES, "").strip();
+    String value = annotations.getOrDefault(InjectionKeys.AGENT_RESOURCES.name(), "").strip();
     try {
       if (value.startsWith("{")) {
         return checked(Serialization.unmarshal(value, ResourceRequirements.class));
       }
       Map<String, Quantity> requests = new LinkedHashMap<>(Map.of("cpu", DEFAULT_CPU, "memory", DEFAULT_MEMORY));
       Map<String, Quantity> limits = new LinkedHashMap<>(Map.of("memory", DEFAULT_MEMORY_LIMIT));
-      for (String part : entries(Annotations.RESOURCES, value)) {
+      for (String part : entries(InjectionKeys.AGENT_RESOURCES, value)) {
         String[] sides = List.of(part.split("=", 2)).stream().map(String::strip).toArray(String[]::new);
         if (sides.length != 2 || !requests.containsKey(sides[0])) {
           throw new IllegalArgumentException(part);
@@ -229,7 +203,7 @@ public final class Wishes {
       }
       return checked(new ResourceRequirementsBuilder().withRequests(requests).withLimits(limits).build());
     } catch (RuntimeException e) { // of several kinds, for what no parser can read
-      problems.add(Annotations.RESOURCES + " must be cpu=QUANTITY,memory=QUANTITY or a ResourceRequirements in JSON, not \"" + value + "\"");
+      problems.add(InjectionKeys.AGENT_RESOURCES + " must be cpu=QUANTITY,memory=QUANTITY or a ResourceRequirements in JSON, not \"" + value + "\"");
       return new ResourceRequirements();
     }
   }
@@ -252,7 +226,7 @@ public final class Wishes {
     // A forgotten unit would give the pod an agent that cannot start, or that fits on no node.
     if (limits.getOrDefault("memory", MIN_MEMORY_LIMIT).compareTo(MIN_MEMORY_LIMIT) < 0
         || requests.getOrDefault("cpu", DEFAULT_CPU).compareTo(MAX_CPU_REQUEST) > 0) {
-      problems.add(Annotations.RESOURCES + " must allow at least " + MIN_MEMORY_LIMIT + " of memory and request at most " + MAX_CPU_REQUEST
+      problems.add(InjectionKeys.AGENT_RESOURCES + " must allow at least " + MIN_MEMORY_LIMIT + " of memory and request at most " + MAX_CPU_REQUEST
           + " CPU cores; write the units, as in cpu=100m,memory=512Mi");
     }
     return new ResourceRequirementsBuilder().withRequests(requests).withLimits(limits).build();

@@ -3,10 +3,10 @@ package io.kvorum.operator.plan;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.BootstrapSpec;
 import io.kvorum.operator.desired.AdvisedCommand;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.observe.Inventory.BootstrapMatch;
 import io.kvorum.operator.observe.Inventory.State;
 import io.kvorum.operator.observe.Inventory.Volume;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -233,7 +233,7 @@ public final class ExistingData {
               + Api.id(expected)
               + " and waits for that cluster's PVCs; "
               + "restore them, or start without them: "
-              + AdvisedCommand.annotate(situation.cluster(), Names.CLUSTER_ID, ""));
+              + AdvisedCommand.annotate(situation.cluster(), ClusterKeys.CLUSTER_ID.name(), ""));
     }
     if (spare.isEmpty() || asksForOtherData(situation.spec().bootstrap())) {
       return new None();

@@ -14,6 +14,7 @@ import io.kvorum.operator.event.Text;
 import io.kvorum.operator.event.TransitionTime;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.Trial;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -273,7 +274,7 @@ public record RevisionTrials(
                 + trial.servedVersion()
                 + "; only if the old revision cannot run, force the change: "
                 + AdvisedCommand.annotate(
-                    situation.cluster(), RevisionRecord.FORCE, trial.forceToken());
+                    situation.cluster(), ClusterKeys.FORCE_REVISION.name(), trial.forceToken());
     boolean pulling =
         situation
             .member(trial.member())

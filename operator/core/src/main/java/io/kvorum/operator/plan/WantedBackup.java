@@ -10,7 +10,7 @@ import io.kvorum.operator.crd.KvorumBackupSpec.DeletionPolicy;
 import io.kvorum.operator.crd.KvorumBackupSpec.Type;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
-import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -78,6 +78,6 @@ public final class WantedBackup {
   /** Makes it. */
   public static Action.CreateBackup make(Situation situation, String name) {
     String cluster = situation.cluster().getMetadata().getName();
-    return new Action.CreateBackup(new BackupAction.CreateBackup(name, spec(situation), Map.of(Names.CLUSTER, cluster)));
+    return new Action.CreateBackup(new BackupAction.CreateBackup(name, spec(situation), Map.of(ClusterKeys.CLUSTER.name(), cluster)));
   }
 }

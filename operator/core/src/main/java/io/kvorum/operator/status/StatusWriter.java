@@ -16,6 +16,7 @@ import io.kvorum.operator.crd.KvorumClusterStatus.Version;
 import io.kvorum.operator.crd.KvorumClusterStatusBuilder;
 import io.kvorum.operator.crd.KvorumMemberStatus;
 import io.kvorum.operator.crd.Sizes;
+import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.Observation.DataReport;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
@@ -61,7 +62,7 @@ public final class StatusWriter {
         .phase(phase(situation, plan))
         .summary(summary(situation))
         .replicas(situation.voterCount())
-        .selector("kvorum.io/cluster=" + observation.cluster().getMetadata().getName())
+        .selector(Names.selector(observation.cluster().getMetadata().getName()))
         .clusterID(Api.id(plan.clusterId()))
         .leader(leader(situation, old))
         .version(version(situation, old))

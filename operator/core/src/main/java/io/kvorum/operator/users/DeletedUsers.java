@@ -1,6 +1,7 @@
 package io.kvorum.operator.users;
 
 import io.fabric8.kubernetes.api.model.Secret;
+import io.kvorum.operator.shared.keys.UserKeys;
 import io.kvorum.operator.workload.Account;
 import io.kvorum.operator.workload.AuthChange;
 import io.kvorum.operator.workload.Users;
@@ -44,7 +45,8 @@ public final class DeletedUsers {
             .filter(secret -> UserSecret.isFor(secret, id.name()))
             .filter(
                 secret ->
-                    clusterName.equals(secret.getMetadata().getLabels().get(UserSecret.CLUSTER)))
+                    clusterName.equals(
+                        secret.getMetadata().getLabels().get(UserKeys.USER_OF.name())))
             .filter(
                 secret -> UserSecret.controller(secret).isEmpty() && !secret.isMarkedForDeletion())
             .flatMap(secret -> UserSecret.read(secret, login -> true).stream())

@@ -1,6 +1,5 @@
 package io.kvorum.operator.users;
 
-import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.BootstrapSpec;
 import io.kvorum.operator.crd.Condition.Status;
 import io.kvorum.operator.crd.KvorumCluster;
@@ -9,6 +8,7 @@ import io.kvorum.operator.desired.AdvisedCommand;
 import io.kvorum.operator.desired.InitialBootstrap;
 import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.observe.CredentialsReport.Reason;
+import io.kvorum.operator.shared.keys.UserKeys;
 import io.kvorum.operator.workload.Account;
 import io.kvorum.operator.workload.Users;
 import io.kvorum.operator.workload.Workload;
@@ -37,21 +37,6 @@ import java.util.stream.Collectors;
  * @param origin the cluster's uid and the promotion that the record is for
  */
 public record InheritedUsers(String origin, Set<String> names) {
-  /** Annotation of a cluster: the origin and the names, separated by spaces. */
-  public static final String RECORD = Api.GROUP + "/inherited-users";
-
-  /**
-   * Annotation of a cluster: usernames separated by commas, or "*". It counts once, and the
-   * operator then removes it.
-   */
-  public static final String REMOVE = Api.GROUP + "/remove-inherited-users";
-
-  /**
-   * Annotation of a cluster: the last confirmation and its origin. One that returns for the same
-   * origin comes from a manifest. It is left in place, and does not count for a later promotion.
-   */
-  private static final String REMOVED = Api.GROUP + "/removed-inherited-users";
-
   private static final String IN_MANIFEST = "manifest ";
   private static final int USERS_NAMED = 5;
   private static final String STANDBY = "standby";
@@ -111,17 +96,20 @@ public record InheritedUsers(String origin, Set<String> names) {
   public Map<String, String> patch(KvorumCluster cluster) {
     Map<String, String> patch = new HashMap<>();
     if (!stored(cluster).equals(Optional.of(this))) {
-      patch.put(RECORD, (origin + " " + String.join(" ", new TreeSet<>(names))).strip());
+      patch.put(
+          UserKeys.INHERITED_USERS.name(),
+          (origin + " " + String.join(" ", new TreeSet<>(names))).strip());
     }
     String confirmation = confirmation(cluster);
-    String last = annotation(cluster, REMOVED);
+    String last = UserKeys.REMOVED_INHERITED_USERS.text(cluster);
     if (last.equals(origin + " " + confirmation)) {
-      patch.put(REMOVED, IN_MANIFEST + confirmation);
+      patch.put(UserKeys.REMOVED_INHERITED_USERS.name(), IN_MANIFEST + confirmation);
     } else if (!confirmation.isEmpty()) {
-      patch.put(REMOVED, origin + " " + confirmation);
-      patch.put(REMOVE, null);
-    } else if (last.startsWith(IN_MANIFEST) && annotation(cluster, REMOVE).isEmpty()) {
-      patch.put(REMOVED, null);
+      patch.put(UserKeys.REMOVED_INHERITED_USERS.name(), origin + " " + confirmation);
+      patch.put(UserKeys.REMOVE_INHERITED_USERS.name(), null);
+    } else if (last.startsWith(IN_MANIFEST)
+        && UserKeys.REMOVE_INHERITED_USERS.text(cluster).isEmpty()) {
+      patch.put(UserKeys.REMOVED_INHERITED_USERS.name(), null);
     }
     return patch;
   }
@@ -141,19 +129,15 @@ public record InheritedUsers(String origin, Set<String> names) {
   }
 
   private static Optional<InheritedUsers> stored(KvorumCluster cluster) {
-    List<String> words = List.of(annotation(cluster, RECORD).split(" ", -1));
+    List<String> words = List.of(UserKeys.INHERITED_USERS.text(cluster).split(" ", -1));
     return Optional.of(
             new InheritedUsers(words.getFirst(), Set.copyOf(words.subList(1, words.size()))))
         .filter(found -> found.origin.startsWith(cluster.getMetadata().getUid() + "/"));
   }
 
   private static String confirmation(KvorumCluster cluster) {
-    String value = annotation(cluster, REMOVE);
-    return annotation(cluster, REMOVED).equals(IN_MANIFEST + value) ? "" : value;
-  }
-
-  private static String annotation(KvorumCluster cluster, String name) {
-    return cluster.getMetadata().getAnnotations().getOrDefault(name, "");
+    String value = UserKeys.REMOVE_INHERITED_USERS.text(cluster);
+    return UserKeys.REMOVED_INHERITED_USERS.text(cluster).equals(IN_MANIFEST + value) ? "" : value;
   }
 
   /**
@@ -187,6 +171,9 @@ public record InheritedUsers(String origin, Set<String> names) {
         Status.FALSE,
         Reason.INHERITED_USERS,
         "users that came with the data keep their access, but are not managed; copy their KvorumUsers and Secrets, or confirm their removal with %s; the users are %s"
-            .formatted(AdvisedCommand.annotate(cluster, REMOVE, "USER,USER"), users));
+            .formatted(
+                AdvisedCommand.annotate(
+                    cluster, UserKeys.REMOVE_INHERITED_USERS.name(), "USER,USER"),
+                users));
   }
 }

@@ -5,6 +5,7 @@ import io.kvorum.operator.crd.Condition.Status;
 import io.kvorum.operator.crd.KvorumUser;
 import io.kvorum.operator.crd.KvorumUserSpec;
 import io.kvorum.operator.schedule.Cron;
+import io.kvorum.operator.shared.keys.UserKeys;
 import io.kvorum.operator.users.Credentials.Previous;
 import io.kvorum.operator.users.UserStatus.Finding;
 import java.time.Instant;
@@ -38,7 +39,7 @@ final class Rotation {
 
   /** The value of the rotate annotation; empty without one. */
   String request() {
-    return user.getMetadata().getAnnotations().getOrDefault(KvorumUser.ROTATE, "");
+    return UserKeys.ROTATE.text(user);
   }
 
   /** Whether the annotation or the schedule asks for new credentials. */

@@ -14,7 +14,7 @@ import java.util.Optional;
  *
  * @param passwords by username, for the changes that need one
  * @param secret the Secret to write, or empty if it is up to date
- * @param marker the value to write to the annotation {@link UserPlanner#SERVED}
+ * @param marker the value to write to the annotation {@code kvorum.io/secret-written-for}
  * @param issues whether the Secret gets new credentials
  * @param repairs whether the changes undo drift, because neither the object nor a rotation explains
  *     them

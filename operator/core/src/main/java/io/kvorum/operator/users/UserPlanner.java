@@ -16,6 +16,7 @@ import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.observe.Unsupported;
+import io.kvorum.operator.shared.keys.UserKeys;
 import io.kvorum.operator.users.Credentials.Login;
 import io.kvorum.operator.users.UserStatus.Finding;
 import io.kvorum.operator.users.UserStatus.Reason;
@@ -52,12 +53,6 @@ import java.util.stream.Collectors;
  * <p>No step changes or removes {@link InheritedUsers}.
  */
 public final class UserPlanner {
-  /**
-   * Annotation of KvorumUsers: the name and uid for which a Secret was written. It survives a
-   * restore, while the uid and the status do not.
-   */
-  public static final String SERVED = Api.GROUP + "/secret-written-for";
-
   /** How long a restored object waits for its Secret. */
   static final Duration RESTORE_WAIT = Duration.ofMinutes(5);
 
@@ -131,7 +126,7 @@ public final class UserPlanner {
     if (seen.secret().isEmpty()) {
       return Optional.of(
           "there is no Secret %s with the label %s; copy it with its labels and without ownerReferences"
-              .formatted(user.secretName(), UserSecret.USER));
+              .formatted(user.secretName(), UserKeys.USER.name()));
     }
     boolean named =
         stored().stream()
@@ -245,7 +240,7 @@ public final class UserPlanner {
   }
 
   private Optional<Finding> awaitedSecret() {
-    String marker = user.getMetadata().getAnnotations().getOrDefault(SERVED, "");
+    String marker = UserKeys.SECRET_WRITTEN_FOR.text(user);
     boolean restored = marker.startsWith(id.name() + "/") && !marker.equals(marker());
     Instant end = Instant.parse(user.getMetadata().getCreationTimestamp()).plus(RESTORE_WAIT);
     if (seen.secret().isPresent() || !restored || !seen.now().isBefore(end)) {
@@ -255,7 +250,7 @@ public final class UserPlanner {
         Finding.no(
             Reason.WAITING_FOR_SECRET,
             "this object was restored, and waits until %s for its Secret %s; to get new credentials at once, remove the annotation %s"
-                .formatted(Api.time(end), user.secretName(), SERVED)));
+                .formatted(Api.time(end), user.secretName(), UserKeys.SECRET_WRITTEN_FOR.name())));
   }
 
   private Optional<Finding> inheritedUsername() {
@@ -269,7 +264,7 @@ public final class UserPlanner {
                         .formatted(
                             name,
                             AdvisedCommand.annotate(
-                                cluster.object(), InheritedUsers.REMOVE, name))));
+                                cluster.object(), UserKeys.REMOVE_INHERITED_USERS.name(), name))));
   }
 
   private String marker() {
@@ -373,7 +368,12 @@ public final class UserPlanner {
         next.logins().stream().collect(Collectors.toMap(Login::username, Login::password)),
         Optional.of(wanted).filter(secret -> !seen.secret().equals(Optional.of(secret))),
         Optional.of(marker())
-            .filter(marker -> !marker.equals(user.getMetadata().getAnnotations().get(SERVED))),
+            .filter(
+                marker ->
+                    !marker.equals(
+                        user.getMetadata()
+                            .getAnnotations()
+                            .get(UserKeys.SECRET_WRITTEN_FOR.name()))),
         UserStatus.of(seen, next, ready()),
         events(stored, next, issues),
         issues,

@@ -13,11 +13,11 @@ import io.kvorum.operator.crd.KvorumUserSpec.SecretTemplate;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.PodConfig;
 import io.kvorum.operator.desired.Secrets;
+import io.kvorum.operator.shared.keys.UserKeys;
 import io.kvorum.operator.users.Credentials.Login;
 import io.kvorum.operator.users.Credentials.Previous;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -32,23 +32,8 @@ import java.util.stream.Stream;
 
 /** The stored form of a KvorumUser's Secret. */
 public final class UserSecret {
-  /** Label: name of the KvorumUser. */
-  public static final String USER = Api.GROUP + "/user";
-
-  /** Label: name of its cluster. */
-  public static final String CLUSTER = Api.GROUP + "/user-of";
-
-  /** Label: namespace of its cluster. */
-  public static final String CLUSTER_NAMESPACE = Api.GROUP + "/user-of-namespace";
-
-  static final String ISSUED_AT = Api.GROUP + "/issued-at";
   static final String PREVIOUS = "previous-credentials";
-  private static final String REQUEST = Api.GROUP + "/rotation-request";
 
-  /** Annotations: the keys that came from the template, so that they go when it drops them. */
-  private static final String TEMPLATE_LABELS = Api.GROUP + "/template-labels";
-
-  private static final String TEMPLATE_ANNOTATIONS = Api.GROUP + "/template-annotations";
   private static final String KIND = HasMetadata.getKind(KvorumUser.class);
   private static final Set<String> KEYS =
       Set.of(
@@ -91,7 +76,7 @@ public final class UserSecret {
 
   /** Whether it is labelled as the Secret of the KvorumUser with this name. */
   public static boolean isFor(Secret secret, String user) {
-    return user.equals(secret.getMetadata().getLabels().get(USER));
+    return user.equals(secret.getMetadata().getLabels().get(UserKeys.USER.name()));
   }
 
   static Optional<OwnerReference> controller(Secret secret) {
@@ -117,16 +102,18 @@ public final class UserSecret {
       if (parts.length == 3) {
         Login login = new Login(parts[1], decoded(parts[2]));
         if (valid.test(login) && names.add(login.username())) {
-          time(parts[0]).ifPresent(at -> previous.add(new Previous(login, at)));
+          UserKeys.ISSUED_AT
+              .decode(parts[0])
+              .ifPresent(at -> previous.add(new Previous(login, at)));
         }
       }
     }
-    Map<String, String> annotations = secret.getMetadata().getAnnotations();
     Instant issuedAt =
-        time(annotations.getOrDefault(ISSUED_AT, ""))
+        UserKeys.ISSUED_AT
+            .value(secret)
             .orElseGet(() -> Instant.parse(secret.getMetadata().getCreationTimestamp()));
     return Optional.of(
-        new Credentials(current, issuedAt, annotations.getOrDefault(REQUEST, ""), previous));
+        new Credentials(current, issuedAt, UserKeys.ROTATION_REQUEST.text(secret), previous));
   }
 
   /** Returns the desired Secret. Labels, annotations and owners that others added are kept. */
@@ -149,17 +136,20 @@ public final class UserSecret {
     labels.put("app.kubernetes.io/managed-by", Names.FIELD_MANAGER);
     put(
         annotations,
-        TEMPLATE_LABELS,
-        apply(template.labels(), labels, annotations.get(TEMPLATE_LABELS)));
+        UserKeys.TEMPLATE_LABELS.name(),
+        apply(template.labels(), labels, annotations.get(UserKeys.TEMPLATE_LABELS.name())));
     put(
         annotations,
-        TEMPLATE_ANNOTATIONS,
-        apply(template.annotations(), annotations, annotations.get(TEMPLATE_ANNOTATIONS)));
-    labels.put(USER, user.getMetadata().getName());
-    labels.put(CLUSTER, user.getSpec().clusterRef());
-    labels.put(CLUSTER_NAMESPACE, user.clusterNamespace());
-    annotations.put(ISSUED_AT, Api.time(credentials.issuedAt()));
-    put(annotations, REQUEST, credentials.request());
+        UserKeys.TEMPLATE_ANNOTATIONS.name(),
+        apply(
+            template.annotations(),
+            annotations,
+            annotations.get(UserKeys.TEMPLATE_ANNOTATIONS.name())));
+    labels.put(UserKeys.USER.name(), user.getMetadata().getName());
+    labels.put(UserKeys.USER_OF.name(), user.getSpec().clusterRef());
+    labels.put(UserKeys.USER_OF_NAMESPACE.name(), user.clusterNamespace());
+    annotations.put(UserKeys.ISSUED_AT.name(), Api.time(credentials.issuedAt()));
+    put(annotations, UserKeys.ROTATION_REQUEST.name(), credentials.request());
     secret.getMetadata().setLabels(labels);
     secret.getMetadata().setAnnotations(annotations);
     if (controller(secret).isEmpty()) {
@@ -267,14 +257,6 @@ public final class UserSecret {
       return new String(Base64.getDecoder().decode(text), StandardCharsets.UTF_8);
     } catch (IllegalArgumentException edited) {
       return "";
-    }
-  }
-
-  private static Optional<Instant> time(String text) {
-    try {
-      return Api.time(text);
-    } catch (DateTimeParseException edited) {
-      return Optional.empty();
     }
   }
 }

@@ -4,12 +4,12 @@ import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.kvorum.operator.certificates.KeyPairPem;
 import io.kvorum.operator.certificates.Leaf;
-import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.crd.TlsSpec;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.desired.ServerOptions;
+import io.kvorum.operator.shared.keys.UserKeys;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -22,18 +22,6 @@ import java.util.Optional;
 
 /** The Secret of a workload's agents, as it is stored. */
 public final class AgentSecret {
-  /** Label: name of the cluster that it is for. */
-  public static final String CLUSTER = Api.GROUP + "/agent-of";
-
-  /** Label: namespace of that cluster. */
-  public static final String CLUSTER_NAMESPACE = Api.GROUP + "/agent-of-namespace";
-
-  /** Annotation: name of the workload, and its scope after a colon. */
-  public static final String WORKLOAD = Api.GROUP + "/workload";
-
-  /** Annotation: the Secret's own uid. A restore keeps the annotation and changes the uid. */
-  public static final String UID = Api.GROUP + "/written-as";
-
   /** How long a restored Secret waits for its workload. */
   private static final Duration RESTORE_WAIT = Duration.ofMinutes(10);
 
@@ -85,9 +73,9 @@ public final class AgentSecret {
         .withName(workload.secret())
         .withNamespace(workload.namespace())
         .addToLabels("app.kubernetes.io/managed-by", Names.FIELD_MANAGER)
-        .addToLabels(CLUSTER, cluster.name())
-        .addToLabels(CLUSTER_NAMESPACE, cluster.namespace())
-        .addToAnnotations(WORKLOAD, workload.scopedName())
+        .addToLabels(UserKeys.AGENT_OF.name(), cluster.name())
+        .addToLabels(UserKeys.AGENT_OF_NAMESPACE.name(), cluster.namespace())
+        .addToAnnotations(UserKeys.WORKLOAD.name(), workload.scopedName())
         .endMetadata()
         .withType("Opaque")
         .withData(encoded)
@@ -104,7 +92,7 @@ public final class AgentSecret {
 
   /** Whether the operator has written this very object, and not only the one that it is a copy of. */
   public static boolean marked(Secret secret) {
-    return secret.getMetadata().getUid().equals(secret.getMetadata().getAnnotations().get(UID));
+    return secret.getMetadata().getUid().equals(secret.getMetadata().getAnnotations().get(UserKeys.WRITTEN_AS.name()));
   }
 
   /** Whether it came from a backup so recently that its workload may still be on the way. */
@@ -115,19 +103,19 @@ public final class AgentSecret {
   /** The cluster that a Secret was made for; empty when the operator did not make it. */
   public static Optional<ClusterRef> cluster(Secret secret) {
     Map<String, String> labels = secret.getMetadata().getLabels();
-    if (labels == null || !labels.containsKey(CLUSTER) || !labels.containsKey(CLUSTER_NAMESPACE)) {
+    if (labels == null || !labels.containsKey(UserKeys.AGENT_OF.name()) || !labels.containsKey(UserKeys.AGENT_OF_NAMESPACE.name())) {
       return Optional.empty();
     }
-    return Optional.of(new ClusterRef(labels.get(CLUSTER_NAMESPACE), labels.get(CLUSTER)));
+    return Optional.of(new ClusterRef(labels.get(UserKeys.AGENT_OF_NAMESPACE.name()), labels.get(UserKeys.AGENT_OF.name())));
   }
 
   /** The workload of a Secret that the operator made; empty for any other. */
   public static Optional<Workload> workload(Secret secret) {
     Map<String, String> annotations = secret.getMetadata().getAnnotations();
-    if (annotations == null || !annotations.containsKey(WORKLOAD)) {
+    if (annotations == null || !annotations.containsKey(UserKeys.WORKLOAD.name())) {
       return Optional.empty();
     }
-    return Workload.ofUser(Workload.USER_PREFIX + secret.getMetadata().getNamespace() + ":" + annotations.get(WORKLOAD))
+    return Workload.ofUser(Workload.USER_PREFIX + secret.getMetadata().getNamespace() + ":" + annotations.get(UserKeys.WORKLOAD.name()))
         .filter(workload -> workload.secret().equals(secret.getMetadata().getName()));
   }
 

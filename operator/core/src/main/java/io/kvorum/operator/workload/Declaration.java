@@ -1,9 +1,7 @@
 package io.kvorum.operator.workload;
 
 import io.fabric8.kubernetes.api.model.ObjectMeta;
-import io.kvorum.operator.crd.Api;
-import java.util.Arrays;
-import java.util.List;
+import io.kvorum.operator.shared.keys.InjectionKeys;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -18,18 +16,6 @@ import java.util.TreeSet;
  * @param service name under which it registers, empty for none
  */
 public record Declaration(String namespace, ClusterRef cluster, Set<String> prefixes, String service) {
-  /** Label of pods: name of the cluster whose agent they want. */
-  public static final String INJECT = Api.GROUP + "/inject";
-
-  /** Annotation of pods: namespace of the cluster; the pod's own when absent. */
-  public static final String INJECT_NAMESPACE = Api.GROUP + "/inject-namespace";
-
-  /** Annotation of pods: prefixes by commas, or on lines of their own. */
-  public static final String PREFIXES = Api.GROUP + "/prefixes";
-
-  /** Annotation of pods: name of the service that they are instances of. */
-  public static final String REGISTER = Api.GROUP + "/register";
-
   public Declaration {
     prefixes = Set.copyOf(prefixes);
   }
@@ -44,20 +30,15 @@ public record Declaration(String namespace, ClusterRef cluster, Set<String> pref
 
   /** Of a pod in this namespace, or of a template that makes pods there; empty without the label. */
   public static Optional<Declaration> of(ObjectMeta about, String namespace) {
-    String cluster = texts(about == null ? null : about.getLabels()).getOrDefault(INJECT, "");
+    String cluster = texts(about == null ? null : about.getLabels()).getOrDefault(InjectionKeys.INJECT.name(), "");
     if (cluster.isEmpty()) {
       return Optional.empty();
     }
     Map<String, String> annotations = texts(about.getAnnotations());
-    String in = annotations.getOrDefault(INJECT_NAMESPACE, "").strip();
-    Set<String> prefixes = new TreeSet<>(items(annotations.getOrDefault(PREFIXES, "")));
+    String in = annotations.getOrDefault(InjectionKeys.INJECT_NAMESPACE.name(), "").strip();
+    Set<String> prefixes = new TreeSet<>(InjectionKeys.PREFIXES.decode(annotations.getOrDefault(InjectionKeys.PREFIXES.name(), "")).orElseThrow());
     return Optional.of(
-        new Declaration(namespace, new ClusterRef(in.isEmpty() ? namespace : in, cluster), prefixes, annotations.getOrDefault(REGISTER, "").strip()));
-  }
-
-  /** Splits an annotation at commas and line breaks. A {@code #} that stands alone begins a comment, which ends with its line. */
-  public static List<String> items(String list) {
-    return Arrays.stream(list.replaceAll("(?<!\\S)#(?!\\S).*", "").split("[,\\r\\n]")).map(String::strip).filter(item -> !item.isEmpty()).toList();
+        new Declaration(namespace, new ClusterRef(in.isEmpty() ? namespace : in, cluster), prefixes, annotations.getOrDefault(InjectionKeys.REGISTER.name(), "").strip()));
   }
 
   private static Map<String, String> texts(Map<String, String> map) {

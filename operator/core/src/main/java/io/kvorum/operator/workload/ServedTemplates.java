@@ -3,7 +3,7 @@ package io.kvorum.operator.workload;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Secret;
-import io.kvorum.operator.crd.Api;
+import io.kvorum.operator.shared.keys.UserKeys;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -14,9 +14,6 @@ import java.util.stream.Stream;
  * them. They are recorded on the workload's Secret, which outlives the pods and the cluster.
  */
 public final class ServedTemplates {
-  /** Annotation of the Secret: the hashes, separated by commas, with those in use first. */
-  public static final String ANNOTATION = Api.GROUP + "/served-templates";
-
   /** Argo Rollouts has a label that ends like that of Deployments. */
   public static final String TEMPLATE_HASH = "pod-template-hash";
 
@@ -56,6 +53,6 @@ public final class ServedTemplates {
 
   /** Returns the value that the annotation has. */
   public static String recorded(Secret secret) {
-    return secret.getMetadata().getAnnotations().getOrDefault(ANNOTATION, "");
+    return UserKeys.SERVED_TEMPLATES.text(secret);
   }
 }

@@ -11,10 +11,10 @@ import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
 import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.crd.KvorumClusterStatusBuilder;
 import io.kvorum.operator.desired.BackupJob.Kind;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.model.Specs;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -308,7 +308,7 @@ class BackupPlannerTest {
     assertThat(world.status("x").verification().restoredRevision()).isEqualTo(42);
     assertThat(world.status("x").condition(KvorumBackupStatus.VERIFIED).orElseThrow().status()).isEqualTo(Condition.Status.TRUE);
 
-    world.backups.get("x").getMetadata().setAnnotations(Map.of(Names.VERIFY, "again"));
+    world.backups.get("x").getMetadata().setAnnotations(Map.of(BackupKeys.VERIFY.name(), "again"));
     world.pass("x");
     world.pass("x");
     world.pass("x");

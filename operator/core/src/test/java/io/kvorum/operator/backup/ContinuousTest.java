@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec.Type;
 import io.kvorum.operator.desired.BackupJob.Kind;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.model.Specs;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +41,7 @@ class ContinuousTest {
     BackupAction.CreateBackup first = due().orElseThrow();
     assertThat(first.name()).isEqualTo("c-delta-260601000000");
     assertThat(first.spec().type()).as("which becomes a full one without a chain").isEqualTo(Type.DELTA);
-    assertThat(first.labels()).containsEntry(Names.CONTINUOUS, "true");
+    assertThat(first.labels()).containsEntry(BackupKeys.CONTINUOUS.name(), "true");
     String name = take();
     assertThat(due()).as("one at a time").isEmpty();
     world.complete(name, "full", 10, "");

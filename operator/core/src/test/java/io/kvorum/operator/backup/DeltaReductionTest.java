@@ -9,9 +9,9 @@ import io.kvorum.operator.crd.KvorumBackupSpec.DeletionPolicy;
 import io.kvorum.operator.crd.KvorumBackupSpec.Type;
 import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
 import io.kvorum.operator.desired.BackupJob.Kind;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.SeedRestore;
 import io.kvorum.operator.observe.RestoreSources;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -44,7 +44,7 @@ final class DeltaReductionTest {
   }
 
   private KvorumBackup run(String name) {
-    return take(name, Type.FULL, DeletionPolicy.DELETE, Map.of(Names.SCHEDULE, "s"));
+    return take(name, Type.FULL, DeletionPolicy.DELETE, Map.of(BackupKeys.SCHEDULE.name(), "s"));
   }
 
   private static String delta(long revision) {
@@ -54,7 +54,10 @@ final class DeltaReductionTest {
   private void deltas(int count) {
     for (int i = 0; i < count; i++) {
       take(
-          delta(revision + 1), Type.DELTA, DeletionPolicy.DELETE, Map.of(Names.CONTINUOUS, "true"));
+          delta(revision + 1),
+          Type.DELTA,
+          DeletionPolicy.DELETE,
+          Map.of(BackupKeys.CONTINUOUS.name(), "true"));
     }
   }
 
@@ -159,7 +162,7 @@ final class DeltaReductionTest {
 
   @Test
   void theFirstDeltaHoldsTheRecordIfTheFullBackupIsRetained() {
-    take("a", Type.FULL, DeletionPolicy.RETAIN, Map.of(Names.SCHEDULE, "s"));
+    take("a", Type.FULL, DeletionPolicy.RETAIN, Map.of(BackupKeys.SCHEDULE.name(), "s"));
     deltas(8);
     reduce();
     assertThat(world.backups).containsOnlyKeys("a", delta(2), delta(7), delta(8), delta(9));
@@ -173,7 +176,7 @@ final class DeltaReductionTest {
     reduce();
     run("b").getMetadata().getAnnotations().putAll(full.getMetadata().getAnnotations());
     for (String text : List.of("null", "{", "{}", "{\"until\":\"soon\",\"links\":[]}")) {
-      full.getMetadata().getAnnotations().put(RecordedDeltas.ANNOTATION, text);
+      full.getMetadata().getAnnotations().put(BackupKeys.DELTAS.name(), text);
       assertThat(idOf(delta(2))).isEmpty();
     }
   }
@@ -275,7 +278,7 @@ final class DeltaReductionTest {
             "d-260601000" + revision,
             Type.DELTA,
             DeletionPolicy.DELETE,
-            Map.of(Names.SCHEDULE, "d"));
+            Map.of(BackupKeys.SCHEDULE.name(), "d"));
       }
     }
     reduce();
@@ -315,7 +318,7 @@ final class DeltaReductionTest {
   private void retainedRuns(int count) {
     for (int i = 0; i < count; i++) {
       String name = "s-" + (2_606_010_000L + revision);
-      take(name, Type.DELTA, DeletionPolicy.RETAIN, Map.of(Names.SCHEDULE, "s"));
+      take(name, Type.DELTA, DeletionPolicy.RETAIN, Map.of(BackupKeys.SCHEDULE.name(), "s"));
       reduce();
     }
   }
@@ -323,7 +326,7 @@ final class DeltaReductionTest {
   @ParameterizedTest
   @CsvSource({"RETAIN, 4", "DELETE, 5"})
   void retainedRunsLoseTheirObjectsButNeverTheirData(DeletionPolicy ofFull, int objects) {
-    take("a", Type.FULL, ofFull, Map.of(Names.SCHEDULE, "s"));
+    take("a", Type.FULL, ofFull, Map.of(BackupKeys.SCHEDULE.name(), "s"));
     retainedRuns(12);
     assertThat(world.backups.keySet()).hasSize(objects);
     ids.forEach((name, id) -> assertThat(idOf(name)).contains(id));
@@ -349,7 +352,7 @@ final class DeltaReductionTest {
     deltas(3);
     reduce();
     returned.getMetadata().setUid("another");
-    returned.getMetadata().getAnnotations().put(JobScope.KEEP_DEPENDENTS, "s-2606010003");
+    returned.getMetadata().getAnnotations().put(BackupKeys.KEEP_DEPENDENTS.name(), "s-2606010003");
     returned.setSpec(
         new KvorumBackupSpec("c", Type.DELTA, null, null, false, DeletionPolicy.RETAIN));
     world.backups.put(delta(2), returned);

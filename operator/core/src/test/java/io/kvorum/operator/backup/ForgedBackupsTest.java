@@ -9,8 +9,9 @@ import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.desired.BackupJob.Kind;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.model.Specs;
+import io.kvorum.operator.shared.keys.BackupKeys;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -26,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** What a person achieves who may only create KvorumBackups, beside three real nightly backups. */
 class ForgedBackupsTest {
   private static final Map<String, String> NIGHTLY =
-      Map.of(Names.CLUSTER, "c", Names.SCHEDULE, "nightly");
+      Map.of(ClusterKeys.CLUSTER.name(), "c", BackupKeys.SCHEDULE.name(), "nightly");
   private static final List<String> REAL =
       List.of("nightly-2606020000", "nightly-2606030000", "nightly-2606040000");
 
@@ -98,7 +99,7 @@ class ForgedBackupsTest {
         Serialization.asJson(new StoredStatus(null, name, "x", claim(name, completed, more)));
     create(name, Map.of(), NIGHTLY)
         .getMetadata()
-        .setAnnotations(Map.of(StoredStatus.ANNOTATION, stored));
+        .setAnnotations(Map.of(BackupKeys.STORED_STATUS.name(), stored));
   }
 
   private void reconcile() {
@@ -243,7 +244,7 @@ class ForgedBackupsTest {
       create(
           name,
           Map.of("type", name.startsWith("delta") ? "Delta" : "Full"),
-          Map.of(Names.CLUSTER, "c", Names.CONTINUOUS, "true"));
+          Map.of(ClusterKeys.CLUSTER.name(), "c", BackupKeys.CONTINUOUS.name(), "true"));
       complete(name);
     }
     assertThat(deletable()).isEmpty();
@@ -355,7 +356,7 @@ class ForgedBackupsTest {
     world.cluster.setSpec(Specs.with(world.cluster.getSpec(), "backup", own));
     world.actions.clear();
     world.listings = 0;
-    world.backups.get("forged").getMetadata().getAnnotations().put(Names.VERIFY, "now");
+    world.backups.get("forged").getMetadata().getAnnotations().put(BackupKeys.VERIFY.name(), "now");
     reconcile();
     world.delete("forged");
     reconcile();

@@ -8,10 +8,11 @@ import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.desired.BackupJob.Kind;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.model.Specs;
+import io.kvorum.operator.shared.keys.BackupKeys;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -30,9 +31,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RecreatedObjectsTest {
   private static final Map<String, Object> DELETE = Map.of("deletionPolicy", "Delete");
   private static final Map<String, String> NIGHTLY =
-      Map.of(Names.CLUSTER, "c", Names.SCHEDULE, "nightly");
+      Map.of(ClusterKeys.CLUSTER.name(), "c", BackupKeys.SCHEDULE.name(), "nightly");
   private static final Map<String, String> DELTA =
-      Map.of(Names.CLUSTER, "c", Names.CONTINUOUS, "true");
+      Map.of(ClusterKeys.CLUSTER.name(), "c", BackupKeys.CONTINUOUS.name(), "true");
 
   private final World world = new World();
   private int serial;
@@ -358,7 +359,7 @@ class RecreatedObjectsTest {
     restore("x")
         .getMetadata()
         .getAnnotations()
-        .compute(StoredStatus.ANNOTATION, (_, text) -> text.replace(parts[0], parts[1]));
+        .compute(BackupKeys.STORED_STATUS.name(), (_, text) -> text.replace(parts[0], parts[1]));
     assertThat(world.pass("x").status().phase()).isEqualTo(Phase.RUNNING);
   }
 

@@ -8,8 +8,8 @@ import io.kvorum.operator.crd.KvorumBackupSpec;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.model.Specs;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -34,7 +34,7 @@ class RetentionTest {
   private KvorumBackup ended(String name, String owner, Phase phase, String previous) {
     KvorumBackup backup = world.backup(name, Map.of("deletionPolicy", "Delete", "type", owner.equals("delta") ? "Delta" : "Full"));
     if (!owner.isEmpty()) {
-      backup.getMetadata().setLabels(owner.equals("delta") ? Map.of(Names.CONTINUOUS, "true") : Map.of(Names.SCHEDULE, owner));
+      backup.getMetadata().setLabels(owner.equals("delta") ? Map.of(BackupKeys.CONTINUOUS.name(), "true") : Map.of(BackupKeys.SCHEDULE.name(), owner));
     }
     Instant at = World.START.plus(Duration.ofMinutes(++minute));
     Map<String, Object> status = new HashMap<>(Map.of("phase", phase.name().charAt(0) + phase.name().substring(1).toLowerCase(Locale.ROOT)));

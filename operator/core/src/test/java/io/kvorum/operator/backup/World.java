@@ -11,6 +11,7 @@ import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.desired.BackupJob.Kind;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.model.Specs;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -141,7 +142,7 @@ final class World {
     BackupPlan plan = new BackupPlanner().plan(observe(name));
     backup.setStatus(plan.status());
     StoredStatus.update(backup, plan.status())
-        .ifPresent(text -> backup.setMetadata(new ObjectMetaBuilder(backup.getMetadata()).addToAnnotations(StoredStatus.ANNOTATION, text).build()));
+        .ifPresent(text -> backup.setMetadata(new ObjectMetaBuilder(backup.getMetadata()).addToAnnotations(BackupKeys.STORED_STATUS.name(), text).build()));
     events.addAll(plan.events());
     return plan;
   }
@@ -176,7 +177,7 @@ final class World {
       }
       case BackupAction.WriteStatuses statuses -> write(statuses);
       case BackupAction.RecordDeltas step -> record(step, step.deltas().size());
-      case BackupAction.KeepDependents keep -> keep.base().getMetadata().getAnnotations().put(JobScope.KEEP_DEPENDENTS, backup);
+      case BackupAction.KeepDependents keep -> keep.base().getMetadata().getAnnotations().put(BackupKeys.KEEP_DEPENDENTS.name(), backup);
       case BackupAction.Release release -> {
         backups.remove(backup);
         jobs.remove(backup);

@@ -17,6 +17,7 @@ import io.kvorum.operator.crd.BackupSpec;
 import io.kvorum.operator.crd.KvorumBackupSpec;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.StartMode;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -175,7 +176,7 @@ class BackupJobTest {
             storage(PVC), KvorumBackupSpec.Type.FULL, 0);
     PodTemplateSpec pod = job.getSpec().getTemplate();
 
-    assertThat(pod.getMetadata().getLabels()).containsEntry("team", "shop").doesNotContainKey(Names.CLUSTER);
+    assertThat(pod.getMetadata().getLabels()).containsEntry("team", "shop").doesNotContainKey(ClusterKeys.CLUSTER.name());
     assertThat(pod.getMetadata().getAnnotations()).containsEntry("sidecar.istio.io/inject", "false");
     assertThat(pod.getSpec().getNodeSelector()).containsEntry("pool", "data");
     assertThat(pod.getSpec().getPriorityClassName()).isEqualTo("high");

@@ -10,6 +10,7 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.desired.Names.Plane;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -74,7 +75,7 @@ class DesiredTest {
     Pod pod = pod(cluster, "Leader", new MemberPod.Start(forced, true, false));
 
     assertThat(pod.getSpec().getRestartPolicy()).isEqualTo("Never");
-    assertThat(pod.getMetadata().getAnnotations().get(Names.TEMPLATE_HASH)).isNotEqualTo(TemplateHash.of(cluster, Examples.DEFAULTS));
+    assertThat(pod.getMetadata().getAnnotations().get(ClusterKeys.TEMPLATE_HASH.name())).isNotEqualTo(TemplateHash.of(cluster, Examples.DEFAULTS));
     Golden.matches("config-forced", PodConfig.configMap(cluster, Examples.member("Leader").getSpec(), forced));
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterStatusBuilder;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.users.InheritedUsers;
 import org.junit.jupiter.api.Test;
 
@@ -39,7 +40,7 @@ class InitialBootstrapTest {
   @Test
   void aBootstrapThatIsAddedDuringTheOperatorsUpgradeHasNoEffect() {
     KvorumCluster cluster = started(RECOVERY);
-    cluster.getMetadata().getAnnotations().put(Names.BOOTSTRAP_HASH, "none");
+    cluster.getMetadata().getAnnotations().put(ClusterKeys.BOOTSTRAP_HASH.name(), "none");
     assertThat(InitialBootstrap.of(cluster)).isEmpty();
   }
 

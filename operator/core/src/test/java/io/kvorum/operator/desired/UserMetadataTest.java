@@ -8,6 +8,7 @@ import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -31,7 +32,7 @@ class UserMetadataTest {
     ObjectMeta metadata = claim(cluster).getMetadata();
     assertThat(metadata.getLabels())
         .containsEntry("team", "a")
-        .doesNotContainKeys(Names.FORMER_MEMBER, Names.INSTANCE);
+        .doesNotContainKeys(ClusterKeys.FORMER_MEMBER_ID.name(), Names.INSTANCE);
     assertThat(metadata.getAnnotations()).containsEntry("note", "b");
     assertThat(SpecMetadata.ofClaims(cluster).patch(claim(cluster))).isEmpty();
     assertThat(SpecMetadata.ofClaims(cluster("")).patch(claim(cluster("")))).isEmpty();
@@ -84,7 +85,7 @@ class UserMetadataTest {
     assertThat(pod.getLabels())
         .containsEntry("mesh", "false")
         .containsEntry("team", "a")
-        .doesNotContainKey(Names.CLUSTER);
+        .doesNotContainKey(ClusterKeys.CLUSTER.name());
     assertThat(pod.getAnnotations()).containsEntry("inject", "disabled");
     assertThat(job.getMetadata().getLabels()).containsEntry("mesh", "false");
     assertThat(job.getMetadata().getAnnotations()).containsEntry("inject", "disabled");

@@ -10,11 +10,11 @@ import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.MemberConfig;
 import io.kvorum.operator.desired.MemberPod;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.PodConfig;
 import io.kvorum.operator.desired.TemplateHash;
 import io.kvorum.operator.model.Specs;
 import io.kvorum.operator.release.Release;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +39,11 @@ class OperatorUpgradeTest {
               scene.auth = Optional.of(scene.cluster.getSpec().wantsAuth());
               scene.template =
                   TemplateHash.normalized(
-                      member.pod().getMetadata().getAnnotations().get(Names.TEMPLATE_HASH),
+                      member
+                          .pod()
+                          .getMetadata()
+                          .getAnnotations()
+                          .get(ClusterKeys.TEMPLATE_HASH.name()),
                       cluster(member),
                       DEFAULTS);
               IntStream.range(0, 3).forEach(ordinal -> scene.add(ordinal, false));
@@ -73,7 +77,7 @@ class OperatorUpgradeTest {
                           .replace("\"secretRef\":\"", "\"secretRef\":\"other-"),
                       KvorumCluster.class);
               String recorded =
-                  member.pod().getMetadata().getAnnotations().get(Names.TEMPLATE_HASH);
+                  member.pod().getMetadata().getAnnotations().get(ClusterKeys.TEMPLATE_HASH.name());
               assertThat(TemplateHash.normalized(recorded, changed, DEFAULTS))
                   .isNotEqualTo(TemplateHash.of(changed, DEFAULTS));
             });

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.CurrentAction;
-import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationStatus;
 import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.crd.KvorumOperationStatusBuilder;
@@ -18,6 +17,7 @@ import io.kvorum.operator.observe.StandbyReport;
 import io.kvorum.operator.observe.StandbyReport.Call;
 import io.kvorum.operator.observe.StandbyReport.Details;
 import io.kvorum.operator.observe.StandbyReport.Outcome;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.users.InheritedUsers;
 import java.time.Duration;
 import java.util.List;
@@ -321,7 +321,7 @@ class StandbyTest {
         .operations
         .getLast()
         .getMetadata()
-        .setAnnotations(Map.of(KvorumOperation.SKIP_LEASE_CHECK, "true"));
+        .setAnnotations(Map.of(ClusterKeys.SKIP_LEASE_CHECK.name(), "true"));
     assertThat(scene.plan().action()).contains(new Action.PromoteStandby(REQUEST, false, true));
   }
 
@@ -335,7 +335,7 @@ class StandbyTest {
         .operations
         .getLast()
         .getMetadata()
-        .setAnnotations(Map.of(KvorumOperation.ACCEPT_SOURCE, "true"));
+        .setAnnotations(Map.of(ClusterKeys.ACCEPT_SOURCE.name(), "true"));
     assertThat(scene.plan().action()).contains(new Action.FollowSource(REQUEST, true));
     called(Outcome.DONE, "");
     assertThat(operation().phase()).isEqualTo(Phase.FAILED);

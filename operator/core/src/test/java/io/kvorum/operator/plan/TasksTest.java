@@ -16,7 +16,6 @@ import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.crd.MemoryBuilder;
 import io.kvorum.operator.crd.StandbyStatus;
 import io.kvorum.operator.crd.StandbyStatusBuilder;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.model.Specs;
 import io.kvorum.operator.observe.Observation.Certificate;
@@ -25,6 +24,7 @@ import io.kvorum.operator.observe.StandbyReport;
 import io.kvorum.operator.observe.TrustProgress;
 import io.kvorum.operator.plan.task.Task;
 import io.kvorum.operator.plan.task.Tasks;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import io.kvorum.operator.status.OperationStatuses;
 import java.lang.reflect.RecordComponent;
 import java.time.Duration;
@@ -366,7 +366,7 @@ class TasksTest {
     Scene scene = requested("verifyBackup");
     String request = ((Action.VerifyBackup) scene.plan().action().orElseThrow()).request();
     KvorumBackup backup = scene.backups.getFirst();
-    backup.getMetadata().setAnnotations(Map.of(Names.VERIFY, request));
+    backup.getMetadata().setAnnotations(Map.of(BackupKeys.VERIFY.name(), request));
     backup.setStatus(
         KvorumBackupStatusBuilder.builder(backup.known())
             .verification(new KvorumBackupStatus.Verification("", 9L, true, 1.0, request, ""))

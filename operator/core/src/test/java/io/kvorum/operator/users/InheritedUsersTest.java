@@ -7,6 +7,7 @@ import io.kvorum.operator.crd.KvorumClusterStatusBuilder;
 import io.kvorum.operator.crd.StandbyStatus.State;
 import io.kvorum.operator.crd.StandbyStatusBuilder;
 import io.kvorum.operator.desired.Examples;
+import io.kvorum.operator.shared.keys.UserKeys;
 import io.kvorum.operator.workload.Users;
 import java.util.Map;
 import java.util.Set;
@@ -45,7 +46,7 @@ class InheritedUsersTest {
   }
 
   private void confirm(String names) {
-    cluster.getMetadata().getAnnotations().put(InheritedUsers.REMOVE, names);
+    cluster.getMetadata().getAnnotations().put(UserKeys.REMOVE_INHERITED_USERS.name(), names);
   }
 
   @Test
@@ -82,7 +83,7 @@ class InheritedUsersTest {
   void aClusterFromABackupOrSnapshotIgnoresTheRecordOfAnotherCluster() {
     for (String source : Set.of("recovery", "etcdSnapshot")) {
       cluster = Examples.cluster("  bootstrap: {" + source + ": {location: 'pvc://a/b'}}");
-      cluster.getMetadata().getAnnotations().put(InheritedUsers.RECORD, "other/restored");
+      cluster.getMetadata().getAnnotations().put(UserKeys.INHERITED_USERS.name(), "other/restored");
       assertThat(reconcile(State.NONE, 0)).containsOnly("web", AGENT);
     }
   }
@@ -93,12 +94,13 @@ class InheritedUsersTest {
     assertThat(reconcile(State.PROMOTED, 7)).isEmpty();
     confirm("*");
     reconcile(State.PROMOTED, 7);
-    assertThat(cluster.getMetadata().getAnnotations()).containsEntry(InheritedUsers.REMOVE, "*");
+    assertThat(cluster.getMetadata().getAnnotations())
+        .containsEntry(UserKeys.REMOVE_INHERITED_USERS.name(), "*");
     reconcile(State.FOLLOWING, 0);
     confirm("*");
     assertThat(reconcile(State.PROMOTED, 9)).containsOnly("web", AGENT);
 
-    cluster.getMetadata().getAnnotations().remove(InheritedUsers.REMOVE);
+    cluster.getMetadata().getAnnotations().remove(UserKeys.REMOVE_INHERITED_USERS.name());
     reconcile(State.PROMOTED, 9);
     confirm("*");
     assertThat(reconcile(State.PROMOTED, 9)).isEmpty();

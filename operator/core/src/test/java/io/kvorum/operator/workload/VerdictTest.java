@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.kvorum.operator.crd.InjectionSpec;
+import io.kvorum.operator.shared.keys.InjectionKeys;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.kvorum.operator.workload.Permission.Access;
 import java.util.List;
@@ -56,18 +57,18 @@ class VerdictTest {
   void aPodWithoutTheLabelDeclaresNothing() {
     assertThat(Declaration.of(new ObjectMeta(), "db")).isEmpty();
     assertThat(Declaration.of(null, "db")).isEmpty();
-    assertThat(Declaration.of(new ObjectMetaBuilder().addToLabels(Declaration.INJECT, "").build(), "db")).isEmpty();
+    assertThat(Declaration.of(new ObjectMetaBuilder().addToLabels(InjectionKeys.INJECT.name(), "").build(), "db")).isEmpty();
   }
 
   @Test
   void annotationsAreReadWithTheirDefaults() {
-    ObjectMeta bare = new ObjectMetaBuilder().addToLabels(Declaration.INJECT, "kv").build();
+    ObjectMeta bare = new ObjectMetaBuilder().addToLabels(InjectionKeys.INJECT.name(), "kv").build();
     assertThat(Declaration.of(bare, "web")).contains(new Declaration("web", new ClusterRef("web", "kv"), Set.of(), ""));
     ObjectMeta full =
         new ObjectMetaBuilder()
-            .addToLabels(Declaration.INJECT, "kv")
+            .addToLabels(InjectionKeys.INJECT.name(), "kv")
             .addToAnnotations(
-                Map.of(Declaration.INJECT_NAMESPACE, " db ", Declaration.PREFIXES, " a/ ,, b,a/", Declaration.REGISTER, " cart "))
+                Map.of(InjectionKeys.INJECT_NAMESPACE.name(), " db ", InjectionKeys.PREFIXES.name(), " a/ ,, b,a/", InjectionKeys.REGISTER.name(), " cart "))
             .build();
     assertThat(Declaration.of(full, "web")).contains(new Declaration("web", new ClusterRef("db", "kv"), Set.of("a/", "b"), "cart"));
   }
@@ -97,7 +98,7 @@ class VerdictTest {
 
   @Test
   void prefixesMayStandOnLinesOfTheirOwn() {
-    ObjectMeta pod = new ObjectMetaBuilder().addToLabels(Declaration.INJECT, "kv").addToAnnotations(Declaration.PREFIXES, "shop/a/\nshop/b/\r\nshop/c/\n").build();
+    ObjectMeta pod = new ObjectMetaBuilder().addToLabels(InjectionKeys.INJECT.name(), "kv").addToAnnotations(InjectionKeys.PREFIXES.name(), "shop/a/\nshop/b/\r\nshop/c/\n").build();
     assertThat(Declaration.of(pod, "db").orElseThrow().prefixes()).containsExactlyInAnyOrder("shop/a/", "shop/b/", "shop/c/");
   }
 }

@@ -26,21 +26,6 @@ import io.fabric8.kubernetes.model.annotation.Version;
 @AdditionalPrinterColumn(name = "Age", jsonPath = ".metadata.creationTimestamp", type = Type.DATE)
 public final class KvorumOperation
     extends KvorumResource<KvorumOperationSpec, KvorumOperationStatus> implements Namespaced {
-  /**
-   * Annotation of a promote operation. With "true", it does not wait to see whether clients still
-   * renew leases at the source.
-   */
-  public static final String SKIP_LEASE_CHECK = Api.GROUP + "/skip-lease-check";
-
-  /**
-   * Annotation of a follow operation. With "true", the standby takes the keys and users of a source
-   * that it cannot prove to be right.
-   */
-  public static final String ACCEPT_SOURCE = Api.GROUP + "/accept-source";
-
-  /** Annotation with the person who requested an operation or a backup in the console. */
-  public static final String REQUESTED_BY = Api.GROUP + "/requested-by";
-
   /** Returns the status, or an empty one if the operator has not written one yet. */
   public KvorumOperationStatus known() {
     return getStatus() == null ? KvorumOperationStatus.EMPTY : getStatus();

@@ -43,9 +43,6 @@ import io.fabric8.kubernetes.model.annotation.Version;
 @AdditionalPrinterColumn(name = "Age", jsonPath = ".metadata.creationTimestamp", type = Type.DATE)
 public final class KvorumUser extends KvorumResource<KvorumUserSpec, KvorumUserStatus>
     implements Namespaced {
-  /** Annotation: each new value rotates the credentials once. */
-  public static final String ROTATE = Api.GROUP + "/rotate";
-
   /** The status, or an empty one if the operator has not written one yet. */
   public KvorumUserStatus known() {
     return getStatus() == null ? KvorumUserStatus.EMPTY : getStatus();

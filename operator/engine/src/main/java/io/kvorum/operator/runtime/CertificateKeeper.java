@@ -24,6 +24,7 @@ import io.kvorum.operator.observe.Observation.Certificates;
 import io.kvorum.operator.observe.Observation.Certificates.Phase;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.observe.TrustProgress;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.store.StoreAccess;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -144,13 +145,14 @@ public final class CertificateKeeper {
     String name = cluster.getMetadata().getName();
     return secrets.all().stream()
         .filter(secret -> Secrets.ordered(secret) && isOfFormerMember(secret, members))
-        .filter(secret -> name.equals(secret.getMetadata().getLabels().get(Names.CLUSTER)))
+        .filter(
+            secret -> name.equals(secret.getMetadata().getLabels().get(ClusterKeys.CLUSTER.name())))
         .toList();
   }
 
   private static boolean isOfFormerMember(Secret secret, List<KvorumMember> members) {
     return Optional.ofNullable(secret.getMetadata().getLabels())
-        .map(labels -> labels.get(Names.MEMBER))
+        .map(labels -> labels.get(ClusterKeys.MEMBER.name()))
         .filter(name -> members.stream().noneMatch(it -> name.equals(it.getSpec().memberName())))
         .isPresent();
   }

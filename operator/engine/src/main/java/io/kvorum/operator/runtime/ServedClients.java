@@ -5,7 +5,7 @@ import io.kvorum.client.x509.CertificateChains.Purpose;
 import io.kvorum.operator.certificates.Bundle;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Secrets;
-import io.kvorum.operator.workload.AgentSecret;
+import io.kvorum.operator.shared.keys.UserKeys;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -39,7 +39,7 @@ final class ServedClients {
   Optional<String> firstWithoutCertificate(Bundle cas, boolean issued, Instant now) {
     return first(
         secret ->
-            (issued || secret.getMetadata().getLabels().containsKey(AgentSecret.CLUSTER))
+            (issued || UserKeys.AGENT_OF.isOn(secret))
                 && CertificateHolder.rejection(
                         Secrets.value(secret, Secrets.CERTIFICATE), cas, Purpose.CLIENT, now)
                     .isPresent());

@@ -12,6 +12,7 @@ import io.kvorum.operator.desired.Names.Plane;
 import io.kvorum.operator.desired.ServerOptions;
 import io.kvorum.operator.observe.Observation.Certificates.Phase;
 import io.kvorum.operator.observe.TrustProgress;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -260,7 +261,7 @@ final class TrustChange {
     }
     if (overlapText().isPresent() && configuredOverlap().isEmpty()) {
       return Optional.of(
-          "a duration such as 90s, 10m or 24h in the annotation " + Names.CA_OVERLAP);
+          ClusterKeys.CA_OVERLAP.codec().type() + " in the annotation " + ClusterKeys.CA_OVERLAP);
     }
     Instant end = timer.since().plus(configuredOverlap().orElse(store.propagationTime()));
     return now.isBefore(end)
@@ -269,13 +270,12 @@ final class TrustChange {
   }
 
   private Optional<String> overlapText() {
-    var annotations = Optional.ofNullable(cluster.getMetadata().getAnnotations());
     return Optional.ofNullable(cluster.getSpec().tls().caOverlap())
-        .or(() -> annotations.map(all -> all.get(Names.CA_OVERLAP)));
+        .or(() -> ClusterKeys.CA_OVERLAP.find(cluster));
   }
 
   private Optional<Duration> configuredOverlap() {
-    return overlapText().filter(text -> text.matches("[0-9]{1,6}[smhd]")).map(Api::duration);
+    return overlapText().flatMap(ClusterKeys.CA_OVERLAP::decode);
   }
 
   /**

@@ -8,6 +8,7 @@ import io.kvorum.operator.crd.TlsSpec;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.observe.Observation.Certificates;
 import io.kvorum.operator.plan.MoveState;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -62,7 +63,7 @@ final class MistakeHistory {
     this.work = work;
     this.mistakes = mistakes;
     world.scheduler = Optional.of(new ModelScheduler(world, world.random.nextBoolean()));
-    world.cluster.getMetadata().setAnnotations(Map.of(Names.REBALANCE_AFTER, "10s"));
+    world.cluster.getMetadata().setAnnotations(Map.of(ClusterKeys.REBALANCE_AFTER.name(), "10s"));
     if (world.random.nextBoolean()) {
       world.nodes.keySet().retainAll(Set.of("node0", "node1", "node2"));
     }

@@ -20,6 +20,7 @@ import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumBackupScheduleSpec;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.desired.BackupJob.Kind;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -163,7 +164,9 @@ final class ModelBackupOperator {
     write(backup, plan.status());
     StoredStatus.update(backup, plan.status())
         .ifPresent(
-            text -> annotate(backup, Map.of(StoredStatus.ANNOTATION, StoredStatus.digest(text))));
+            text ->
+                annotate(
+                    backup, Map.of(BackupKeys.STORED_STATUS.name(), StoredStatus.digest(text))));
     plan.action().ifPresent(action -> execute(action, seen));
   }
 

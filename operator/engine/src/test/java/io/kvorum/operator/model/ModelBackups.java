@@ -4,7 +4,7 @@ import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
-import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +29,7 @@ final class ModelBackups {
     CurrentAction current = world.cluster.getStatus() == null ? null : world.cluster.getStatus().currentAction();
     String busy = current == null ? "" : current.member();
     KvorumBackupStatus status = backup.known();
-    String request = backup.getMetadata().getAnnotations() == null ? "" : backup.getMetadata().getAnnotations().getOrDefault(Names.VERIFY, "");
+    String request = backup.getMetadata().getAnnotations() == null ? "" : backup.getMetadata().getAnnotations().getOrDefault(BackupKeys.VERIFY.name(), "");
     boolean asked = !request.isEmpty() && (status.verification() == null || !request.equals(status.verification().request()));
     if (status.phase() == KvorumBackupStatus.Phase.PENDING && world.store.quorum() && world.store.leader != 0 && (current == null || current.type() == CurrentAction.Type.RESTORE_IN_PLACE)) {
       world.pods.keySet().stream().filter(name -> world.store.up(name) && !world.store.list.get(name).learner && !name.equals(busy)).findFirst()

@@ -11,9 +11,9 @@ import io.kvorum.operator.certificates.KeyPairPem;
 import io.kvorum.operator.certificates.Leaf;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.TlsSpec;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.runtime.SecretStore;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.io.IOException;
 import java.io.StringReader;
 import java.security.GeneralSecurityException;
@@ -184,7 +184,7 @@ final class ModelSecrets implements SecretStore {
         .removeIf(
             secret ->
                 !named.contains(secret.getMetadata().getName())
-                    && !secret.getMetadata().getLabels().containsKey(Names.CLUSTER));
+                    && !secret.getMetadata().getLabels().containsKey(ClusterKeys.CLUSTER.name()));
     return found;
   }
 

@@ -37,6 +37,7 @@ import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.runtime.ClusterRuntime;
 import io.kvorum.operator.runtime.RefusedException;
 import io.kvorum.operator.runtime.RevisionStore;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import io.kvorum.operator.status.Refusal;
 import io.kvorum.operator.store.ProgressReport;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
@@ -641,7 +642,7 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
 
   @Override
   public void verifyBackup(String backup, String request) {
-    backups.get(backup).getMetadata().setAnnotations(Map.of(Names.VERIFY, request));
+    backups.get(backup).getMetadata().setAnnotations(Map.of(BackupKeys.VERIFY.name(), request));
   }
 
   @Override

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumClusterStatus;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.NodeState;
 import io.kvorum.operator.plan.MoveState;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -78,7 +78,7 @@ class RebalancingTest {
     }
 
     void annotate(String value) {
-      world.cluster.getMetadata().setAnnotations(Map.of(Names.REBALANCE_AFTER, value));
+      world.cluster.getMetadata().setAnnotations(Map.of(ClusterKeys.REBALANCE_AFTER.name(), value));
     }
 
     String placement() {

@@ -2,10 +2,10 @@ package io.kvorum.operator.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.engine.ClusterEngine;
 import io.kvorum.operator.plan.rung.Planner;
 import io.kvorum.operator.runtime.ClusterRuntime;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.status.StatusWriter;
 import io.kvorum.operator.store.Requester;
 import io.kvorum.operator.store.StoreAdmin;
@@ -28,7 +28,7 @@ class RequesterTest {
     history
         .operation(Map.of("clusterRef", "c", "compact", Map.of("revision", 1)))
         .getMetadata()
-        .setAnnotations(Map.of(KvorumOperation.REQUESTED_BY, "somebody-else"));
+        .setAnnotations(Map.of(ClusterKeys.REQUESTED_BY.name(), "somebody-else"));
     List<String> heard = new ArrayList<>();
     ClusterEngine engine =
         new ClusterEngine(

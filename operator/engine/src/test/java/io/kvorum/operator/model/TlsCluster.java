@@ -12,6 +12,7 @@ import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.desired.TemplateHash;
 import io.kvorum.operator.observe.Observation.Certificates.Phase;
 import io.kvorum.operator.runtime.CertificateKeeper;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -73,7 +74,7 @@ final class TlsCluster {
   }
 
   TlsCluster withOverlap(String duration) {
-    world.cluster.getMetadata().setAnnotations(Map.of(Names.CA_OVERLAP, duration));
+    world.cluster.getMetadata().setAnnotations(Map.of(ClusterKeys.CA_OVERLAP.name(), duration));
     return this;
   }
 

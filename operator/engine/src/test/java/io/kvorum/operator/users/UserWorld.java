@@ -11,6 +11,7 @@ import io.kvorum.operator.crd.KvorumUserSpec;
 import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.model.ReadyMessages;
 import io.kvorum.operator.runtime.StoreUsers;
+import io.kvorum.operator.shared.keys.UserKeys;
 import io.kvorum.operator.store.StoreAdmin.StoreException;
 import io.kvorum.operator.workload.AuthChange;
 import io.kvorum.operator.workload.ModelUsers;
@@ -68,7 +69,7 @@ final class UserWorld {
   }
 
   void requestRotation() {
-    user.getMetadata().getAnnotations().put(KvorumUser.ROTATE, "request " + serial++);
+    user.getMetadata().getAnnotations().put(UserKeys.ROTATE.name(), "request " + serial++);
   }
 
   /** Gives the object a new uid and no status, as a restore does. */
@@ -154,7 +155,9 @@ final class UserWorld {
     }
     if (left-- > 0) {
       plan.marker()
-          .ifPresent(uid -> user.getMetadata().getAnnotations().put(UserPlanner.SERVED, uid));
+          .ifPresent(
+              uid ->
+                  user.getMetadata().getAnnotations().put(UserKeys.SECRET_WRITTEN_FOR.name(), uid));
     }
     if (left > 0) {
       UserStatus.warnings(user.known(), plan.status())

@@ -7,9 +7,9 @@ import io.kvorum.operator.certificates.KeyPairPem;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.observe.Observation.Certificates.Phase;
+import io.kvorum.operator.shared.keys.ClusterKeys;
+import io.kvorum.operator.shared.keys.InjectionKeys;
 import java.nio.charset.StandardCharsets;
-import java.time.DateTimeException;
-import java.time.Instant;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -17,7 +17,6 @@ import java.util.Optional;
 
 /** The form in which {@link Serving} is kept: one Secret, so that what belongs together changes together. */
 final class ServingSecret {
-  private static final String SINCE = "kvorum.io/phase-since";
   private static final String SIGNER = "signer";
   private static final String OTHER = "other";
   private static final String CERTIFICATE = ".crt";
@@ -43,9 +42,9 @@ final class ServingSecret {
         .withName(name)
         .withResourceVersion(before.map(secret -> secret.getMetadata().getResourceVersion()).orElse(null))
         .addToLabels("app.kubernetes.io/managed-by", Names.FIELD_MANAGER)
-        .addToAnnotations(Names.ROTATION_PHASE, serving.authority().phase().name())
-        .addToAnnotations(Names.LEAVES_AFTER, serving.authority().leavesAfter().toString())
-        .addToAnnotations(SINCE, serving.since().toString())
+        .addToAnnotations(ClusterKeys.ROTATION_PHASE.name(), serving.authority().phase().name())
+        .addToAnnotations(ClusterKeys.LEAVES_AFTER.name(), serving.authority().leavesAfter().toString())
+        .addToAnnotations(InjectionKeys.PHASE_SINCE.name(), serving.since().toString())
         .endMetadata()
         .withType("kubernetes.io/tls")
         .withData(data)
@@ -54,7 +53,6 @@ final class ServingSecret {
 
   /** What {@link #of} wrote; empty for a Secret that somebody else wrote, or changed beyond use. */
   static Optional<Serving> read(Secret secret) {
-    Map<String, String> annotations = secret.getMetadata().getAnnotations() == null ? Map.of() : secret.getMetadata().getAnnotations();
     try {
       KeyPairPem leaf = Secrets.pair(secret);
       KeyPairPem signer = new KeyPairPem(Secrets.value(secret, SIGNER + CERTIFICATE), Secrets.value(secret, SIGNER + KEY));
@@ -66,12 +64,12 @@ final class ServingSecret {
       }
       Authority authority =
           new Authority(
-              Phase.valueOf(annotations.getOrDefault(Names.ROTATION_PHASE, "")), signer,
+              Phase.valueOf(ClusterKeys.ROTATION_PHASE.text(secret)), signer,
               other.isEmpty() ? Optional.empty() : Optional.of(new KeyPairPem(other, Secrets.value(secret, OTHER + KEY))),
-              Instant.parse(annotations.getOrDefault(Names.LEAVES_AFTER, "")));
+              ClusterKeys.LEAVES_AFTER.value(secret).orElseThrow(IllegalArgumentException::new));
       authority.trusted();
-      return Optional.of(new Serving(authority, leaf, Instant.parse(annotations.getOrDefault(SINCE, ""))));
-    } catch (IllegalArgumentException | DateTimeException e) {
+      return InjectionKeys.PHASE_SINCE.value(secret).map(since -> new Serving(authority, leaf, since));
+    } catch (IllegalArgumentException e) {
       return Optional.empty();
     }
   }

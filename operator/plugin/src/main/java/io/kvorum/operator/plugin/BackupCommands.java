@@ -15,7 +15,7 @@ import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.KubernetesJson;
-import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.status.TextTable;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -58,7 +58,7 @@ final class BackupCommands {
     }
     KvorumBackup backup = new KvorumBackup();
     String name = cluster.getMetadata().getName() + "-" + UUID.randomUUID().toString().substring(0, 8);
-    backup.setMetadata(new ObjectMetaBuilder().withName(name).addToLabels(Names.CLUSTER, cluster.getMetadata().getName()).build());
+    backup.setMetadata(new ObjectMetaBuilder().withName(name).addToLabels(ClusterKeys.CLUSTER.name(), cluster.getMetadata().getName()).build());
     backup.setSpec(new KvorumBackupSpec(cluster.getMetadata().getName(), type, null, null, verify, policy));
     objects.create(backup);
     out.println("backup " + name + " requested");

@@ -8,7 +8,7 @@ import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumMember;
 import io.kvorum.operator.desired.KubernetesJson;
-import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 
 /** The edits that the operator advises. Plain kubectl could not check the fingerprint first. */
 record ClusterEdits(KvorumCluster cluster, KubernetesClient client) {
@@ -28,7 +28,7 @@ record ClusterEdits(KvorumCluster cluster, KubernetesClient client) {
     if (members.stream().anyMatch(one -> one.getSpec().volumeClaimName().equals(claim))) {
       throw new PluginException("a member uses " + claim + "; name a PVC from the status message");
     }
-    patch(own(PersistentVolumeClaim.class, claim), "labels", Names.CLUSTER, null);
+    patch(own(PersistentVolumeClaim.class, claim), "labels", ClusterKeys.CLUSTER.name(), null);
   }
 
   void deleteMember(String member) {
@@ -38,7 +38,8 @@ record ClusterEdits(KvorumCluster cluster, KubernetesClient client) {
   private HasMetadata own(Class<? extends HasMetadata> kind, String name) {
     HasMetadata found = client.resources(kind).inNamespace(namespace()).withName(name).get();
     String owner = cluster.getMetadata().getName();
-    if (found == null || !owner.equals(found.getMetadata().getLabels().get(Names.CLUSTER))) {
+    if (found == null
+        || !owner.equals(found.getMetadata().getLabels().get(ClusterKeys.CLUSTER.name()))) {
       throw new PluginException(
           "%s has no %s %s; check the name".formatted(owner, kind.getSimpleName(), name));
     }

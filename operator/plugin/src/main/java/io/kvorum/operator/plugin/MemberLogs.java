@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.plugin.ContainerLog.Line;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.HttpURLConnection;
@@ -80,7 +81,9 @@ final class MemberLogs {
 
   private List<JsonNode> pods() throws IOException {
     return api
-        .list(api.path(KubernetesApi.CORE, "pods"), Names.selector(cluster) + "," + Names.MEMBER)
+        .list(
+            api.path(KubernetesApi.CORE, "pods"),
+            Names.selector(cluster) + "," + ClusterKeys.MEMBER)
         .stream()
         .sorted(Comparator.comparing(KubernetesApi::name))
         .toList();

@@ -15,6 +15,7 @@ import io.kvorum.operator.desired.AdvisedCommand;
 import io.kvorum.operator.runtime.OperatorVersion;
 import io.kvorum.operator.runtime.local.StandardErrorLog;
 import io.kvorum.operator.runtime.local.UsageErrors;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.PrintWriter;
@@ -247,7 +248,7 @@ public final class Plugin {
       @Option(names = "--skip-lease-check", description = "Do not wait (up to two minutes) to see whether clients still renew leases at the source. Use it only if no client can reach the source.")
           boolean skipLeaseCheck)
       throws InterruptedException {
-    return ask(cluster, "promote", operation().promote(new KvorumOperationSpec.Promote(force, null)), flag(KvorumOperation.SKIP_LEASE_CHECK, skipLeaseCheck));
+    return ask(cluster, "promote", operation().promote(new KvorumOperationSpec.Promote(force, null)), flag(ClusterKeys.SKIP_LEASE_CHECK.name(), skipLeaseCheck));
   }
 
   @Command(name = "follow", description = "Turns a cluster that has data into a read-only standby of its spec.standby, for a failback.", mixinStandardHelpOptions = true)
@@ -260,7 +261,7 @@ public final class Plugin {
     try (Objects objects = objects()) {
       standby = cluster(objects, cluster).known().standby();
     }
-    return ask(cluster, "follow", operation().follow(new KvorumOperationSpec.Follow(standby == null ? null : standby.promotedRevision(), null)), flag(KvorumOperation.ACCEPT_SOURCE, acceptSource));
+    return ask(cluster, "follow", operation().follow(new KvorumOperationSpec.Follow(standby == null ? null : standby.promotedRevision(), null)), flag(ClusterKeys.ACCEPT_SOURCE.name(), acceptSource));
   }
 
   @Command(description = "Takes a backup of a cluster.", mixinStandardHelpOptions = true)

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.kvorum.operator.desired.MemberPod;
-import io.kvorum.operator.desired.RevisionRecord;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.Comparator;
 import java.util.Locale;
 import java.util.Set;
@@ -147,7 +147,7 @@ final class Redactor {
   private static boolean isKnownAnnotation(String name) {
     return KNOWN_ANNOTATION.matcher(name).matches()
         && !name.contains("last-applied")
-        && !name.equals(RevisionRecord.ANNOTATION)
+        && !name.equals(ClusterKeys.SERVED_REVISION.name())
         && !name.endsWith("change-cause");
   }
 }

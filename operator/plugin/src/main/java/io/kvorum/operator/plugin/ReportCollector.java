@@ -10,6 +10,8 @@ import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.plugin.ContainerLog.Line;
+import io.kvorum.operator.shared.keys.BackupKeys;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -84,12 +86,12 @@ final class ReportCollector {
     list("/apis/networking.k8s.io/v1", "networkpolicies", "", _ -> true);
     list(CORE, "resourcequotas", "", _ -> true);
     list(CORE, "limitranges", "", _ -> true);
-    String jobs = Names.INSTANCE + "=" + cluster + "," + Names.BACKUP_JOB;
+    String jobs = Names.INSTANCE + "=" + cluster + "," + BackupKeys.BACKUP_JOB;
     list("/apis/batch/v1", "jobs", jobs, _ -> true);
     String pods = api.path(CORE, "pods");
     List<JsonNode> jobPods = keep("job-pods", () -> api.list(pods, jobs));
     List<JsonNode> inspections =
-        keep("inspection-pods", () -> api.list(pods, Names.INSPECTION + "=" + cluster));
+        keep("inspection-pods", () -> api.list(pods, ClusterKeys.INSPECTION + "=" + cluster));
     Set<String> names =
         files.values().stream()
             .flatMap(List::stream)

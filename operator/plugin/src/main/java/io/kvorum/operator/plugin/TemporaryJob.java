@@ -8,6 +8,7 @@ import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.kvorum.operator.desired.BackupJob;
 import io.kvorum.operator.desired.UndoJob;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
@@ -64,7 +65,7 @@ record TemporaryJob(KubernetesClient client, Job job, PrintWriter err) {
         client.pods().inNamespace(namespace).withLabel("batch.kubernetes.io/controller-uid", uid);
     String advice =
         "the Job's pod has not started; see why with kubectl -n %s describe job,pod %s"
-            .formatted(namespace, "-l kvorum.io/backup-job=undo");
+            .formatted(namespace, "-l " + BackupKeys.BACKUP_JOB + "=undo");
     for (int polls = 1; System.nanoTime() - began < START_MAX.toNanos(); polls++) {
       for (Pod pod : pods.list().getItems()) {
         if ("Running".equals(pod.getStatus().getPhase())) {

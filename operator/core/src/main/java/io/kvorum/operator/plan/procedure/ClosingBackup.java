@@ -7,13 +7,13 @@ import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.Steps;
 import io.kvorum.operator.plan.WantedBackup;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -76,7 +76,8 @@ final class ClosingBackup {
       draft.current(Steps.issue(restore));
       draft.act(
           new Action.CreateBackup(
-              new BackupAction.CreateBackup(name, spec, Map.of(Names.CLUSTER, cluster))));
+              new BackupAction.CreateBackup(
+                  name, spec, Map.of(ClusterKeys.CLUSTER.name(), cluster))));
     }
     return Optional.empty();
   }

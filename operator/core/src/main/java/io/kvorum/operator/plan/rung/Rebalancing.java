@@ -8,7 +8,6 @@ import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.SpreadSpec;
 import io.kvorum.operator.crd.UpdateSpec;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.event.TransitionTime;
@@ -28,6 +27,7 @@ import io.kvorum.operator.plan.VolumeHealth;
 import io.kvorum.operator.plan.guard.Guards;
 import io.kvorum.operator.plan.procedure.AddMember;
 import io.kvorum.operator.plan.procedure.RestartMember;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
@@ -195,7 +195,7 @@ public final class Rebalancing implements Rung {
       return Optional.of(
           (field(situation).isPresent()
                   ? "spec.spread.rebalanceAfter"
-                  : "the annotation " + Names.REBALANCE_AFTER)
+                  : "the annotation " + ClusterKeys.REBALANCE_AFTER)
               + (delayText(situation).equals("never")
                   ? " is never" + byHand
                   : " is invalid; set it to never, or to a duration such as 10m"));
@@ -276,8 +276,7 @@ public final class Rebalancing implements Rung {
   }
 
   private static Optional<String> setting(Situation situation) {
-    var annotations = Optional.ofNullable(situation.cluster().getMetadata().getAnnotations());
-    return field(situation).or(() -> annotations.map(all -> all.get(Names.REBALANCE_AFTER)));
+    return field(situation).or(() -> ClusterKeys.REBALANCE_AFTER.find(situation.cluster()));
   }
 
   private static String delayText(Situation situation) {
@@ -286,9 +285,7 @@ public final class Rebalancing implements Rung {
 
   /** Returns how long a node must have been usable, or nothing if moves are turned off. */
   private static Optional<Duration> delay(Situation situation) {
-    return Optional.of(delayText(situation))
-        .filter(text -> text.matches("[0-9]{1,6}[smhd]"))
-        .map(Api::duration);
+    return ClusterKeys.REBALANCE_AFTER.decode(delayText(situation));
   }
 
   private static Optional<Condition> stored(Situation situation) {

@@ -8,6 +8,7 @@ import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.StandbyFacts;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.Optional;
 import java.util.Set;
 
@@ -57,7 +58,7 @@ record FollowTask(KvorumOperation operation, KvorumOperationSpec.Follow request)
       return false;
     }
     StandbyCall call = new StandbyCall(situation, this);
-    boolean acceptSource = call.isSet(request.acceptSource(), KvorumOperation.ACCEPT_SOURCE);
+    boolean acceptSource = call.isSet(request.acceptSource(), ClusterKeys.ACCEPT_SOURCE);
     return call.make(
         new Action.FollowSource(id(), acceptSource), "comparing the data with the source", draft);
   }

@@ -7,6 +7,7 @@ import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.StandbyFacts;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.Optional;
 
 /**
@@ -50,7 +51,7 @@ public record PromoteTask(KvorumOperation operation, KvorumOperationSpec.Promote
   @Override
   public boolean advance(Situation situation, Draft draft) {
     StandbyCall call = new StandbyCall(situation, this);
-    boolean skipLeaseCheck = call.isSet(request.skipLeaseCheck(), KvorumOperation.SKIP_LEASE_CHECK);
+    boolean skipLeaseCheck = call.isSet(request.skipLeaseCheck(), ClusterKeys.SKIP_LEASE_CHECK);
     String doing =
         request.force()
             ? "promoting without asking the source"

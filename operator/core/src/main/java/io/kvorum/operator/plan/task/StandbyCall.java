@@ -6,6 +6,7 @@ import io.kvorum.operator.observe.StandbyReport;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Situation;
+import io.kvorum.operator.shared.keys.Key;
 import java.util.Optional;
 
 /**
@@ -46,10 +47,8 @@ record StandbyCall(Situation situation, Task task) {
   }
 
   /** Returns an option of the call, which is a field or else an annotation. */
-  boolean isSet(Boolean field, String annotation) {
-    return field != null
-        ? field
-        : "true".equals(task.operation().getMetadata().getAnnotations().get(annotation));
+  boolean isSet(Boolean field, Key<Boolean> annotation) {
+    return field != null ? field : annotation.value(task.operation()).orElse(false);
   }
 
   static String shown(String message) {

@@ -5,10 +5,10 @@ import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus.Verification;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationSpec;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Situation;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -58,7 +58,7 @@ record VerifyBackupTask(KvorumOperation operation, KvorumOperationSpec.VerifyBac
         VERIFY,
         "waits for the Job that verifies KvorumBackup " + request.backupRef() + detail);
     Map<String, String> annotations = backup.getMetadata().getAnnotations();
-    boolean asked = annotations != null && id().equals(annotations.get(Names.VERIFY));
+    boolean asked = annotations != null && id().equals(annotations.get(BackupKeys.VERIFY.name()));
     // One that somebody else has asked for is finished first.
     if (!asked && backup.known().phase().isFinal() && !draft.acts()) {
       draft.act(new Action.VerifyBackup(request.backupRef(), id()));

@@ -14,12 +14,12 @@ import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.PodConfig;
 import io.kvorum.operator.runtime.kubernetes.Caches;
 import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime;
 import io.kvorum.operator.runtime.kubernetes.SignedRequests;
 import io.kvorum.operator.runtime.kubernetes.StoreAccessReader;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.store.StoreAccess;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
@@ -96,7 +96,7 @@ public final class KubernetesClusterSource implements ClusterSource {
   }
 
   private static boolean isMember(Pod pod) {
-    return pod.getMetadata().getLabels().containsKey(Names.MEMBER)
+    return ClusterKeys.MEMBER.isOn(pod)
         && pod.getStatus() != null
         && pod.getStatus().getPodIP() != null;
   }
@@ -115,7 +115,7 @@ public final class KubernetesClusterSource implements ClusterSource {
     object.setMetadata(
         new ObjectMetaBuilder(object.getMetadata())
             .withNamespace(cluster.namespace())
-            .addToAnnotations(KvorumOperation.REQUESTED_BY, caller.name())
+            .addToAnnotations(ClusterKeys.REQUESTED_BY.name(), caller.name())
             .build());
     try {
       if (object instanceof KvorumOperation operation) {

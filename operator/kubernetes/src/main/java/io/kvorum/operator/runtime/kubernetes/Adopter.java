@@ -20,6 +20,7 @@ import io.kvorum.operator.plan.ExistingData;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.runtime.Owners;
 import io.kvorum.operator.runtime.RefusedException;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.time.Instant;
@@ -169,15 +170,15 @@ final class Adopter {
   /** Makes a PVC that was kept the PVC of a member again. */
   void takeBack(PersistentVolumeClaim claim) {
     Map<String, String> annotations = new HashMap<>();
-    annotations.put(Names.STOPPED_LAST, null);
-    annotations.put(Names.RETAINED, null);
+    annotations.put(ClusterKeys.STOPPED_LAST.name(), null);
+    annotations.put(ClusterKeys.RETAINED.name(), null);
     writes.merge(
         claim,
         Map.of(
             "metadata",
             Map.of(
                 "labels",
-                Collections.singletonMap(Names.FORMER_MEMBER, null),
+                Collections.singletonMap(ClusterKeys.FORMER_MEMBER_ID.name(), null),
                 "annotations",
                 annotations)));
   }
@@ -195,13 +196,18 @@ final class Adopter {
   /** The user asked for other data, so no later KvorumCluster may adopt this PVC by itself. */
   private void supersede(PersistentVolumeClaim claim, Volume volume) {
     Map<String, String> labels =
-        volume.state() == State.LIVE ? Map.of(Names.FORMER_MEMBER, "unknown") : Map.of();
+        volume.state() == State.LIVE
+            ? Map.of(ClusterKeys.FORMER_MEMBER_ID.name(), "unknown")
+            : Map.of();
     writes.merge(
         claim,
         Map.of(
             "metadata",
             Map.of(
-                "labels", labels, "annotations", Collections.singletonMap(Names.RETAINED, null))));
+                "labels",
+                labels,
+                "annotations",
+                Collections.singletonMap(ClusterKeys.RETAINED.name(), null))));
   }
 
   /**

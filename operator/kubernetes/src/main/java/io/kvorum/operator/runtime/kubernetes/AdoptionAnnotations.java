@@ -8,13 +8,13 @@ import io.kvorum.operator.crd.BootstrapSpec;
 import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumMember;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.PodConfig;
 import io.kvorum.operator.desired.ServerOptions;
 import io.kvorum.operator.observe.Inventory;
 import io.kvorum.operator.observe.Inventory.BootstrapMatch;
 import io.kvorum.operator.observe.Inventory.State;
 import io.kvorum.operator.observe.Inventory.Volume;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -37,7 +37,11 @@ final class AdoptionAnnotations {
     String id = clusterId(cluster);
     return id.isEmpty()
         ? Map.of()
-        : Map.of(Names.CLUSTER_ID, id, Names.BOOTSTRAP_HASH, bootstrapHash(cluster));
+        : Map.of(
+            ClusterKeys.CLUSTER_ID.name(),
+            id,
+            ClusterKeys.BOOTSTRAP_HASH.name(),
+            bootstrapHash(cluster));
   }
 
   /** Returns the annotations of a member's PVC; none unless the member is in this cluster. */
@@ -55,7 +59,7 @@ final class AdoptionAnnotations {
       return Map.of();
     }
     Map<String, String> annotations = new HashMap<>(ofCluster(cluster));
-    annotations.put(Names.PEER_URL, member.getSpec().peerURL());
+    annotations.put(ClusterKeys.PEER_URL.name(), member.getSpec().peerURL());
     return annotations;
   }
 
@@ -90,13 +94,11 @@ final class AdoptionAnnotations {
             .filter(one -> one.getSpec().volumeClaimName().equals(name))
             .map(one -> one.getSpec().peerURL())
             .findFirst()
-            .orElse(Surroundings.annotation(claim, Names.PEER_URL));
+            .orElse(ClusterKeys.PEER_URL.text(claim));
     State state =
-        !claim.getMetadata().getLabels().containsKey(Names.FORMER_MEMBER)
+        !ClusterKeys.FORMER_MEMBER_ID.isOn(claim)
             ? State.LIVE
-            : Surroundings.annotation(claim, Names.RETAINED).isEmpty()
-                ? State.FORMER
-                : State.RETAINED;
+            : ClusterKeys.RETAINED.text(claim).isEmpty() ? State.FORMER : State.RETAINED;
     return Optional.of(
         new Volume(
             name,
@@ -111,7 +113,7 @@ final class AdoptionAnnotations {
 
   /** An annotation that somebody has garbled counts as absent. */
   private static long id(HasMetadata object) {
-    String id = Surroundings.annotation(object, Names.CLUSTER_ID);
+    String id = ClusterKeys.CLUSTER_ID.text(object);
     return id.matches("[0-9a-f]{1,16}") ? Api.id(id) : 0;
   }
 
@@ -120,7 +122,7 @@ final class AdoptionAnnotations {
   }
 
   private static BootstrapMatch match(KvorumCluster cluster, HasMetadata object) {
-    String recorded = Surroundings.annotation(object, Names.BOOTSTRAP_HASH);
+    String recorded = ClusterKeys.BOOTSTRAP_HASH.text(object);
     return recorded.isEmpty()
         ? BootstrapMatch.UNKNOWN
         : recorded.equals(bootstrapHash(cluster)) ? BootstrapMatch.SAME : BootstrapMatch.DIFFERENT;

@@ -2,12 +2,12 @@ package io.kvorum.operator.runtime.kubernetes;
 
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.Pod;
-import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.plan.EvictionSafety;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Moves;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.runtime.RefusedException;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.status.Refusal;
 import java.util.HashMap;
 import java.util.List;
@@ -25,11 +25,7 @@ import java.util.function.Function;
 final class AutoscalerAnnotations {
   static final String SAFE_TO_EVICT = "cluster-autoscaler.kubernetes.io/safe-to-evict";
 
-  /** The value that the operator has set. */
-  private static final String OWN = Api.GROUP + "/safe-to-evict";
-
   static final String DO_NOT_DISRUPT = "karpenter.sh/do-not-disrupt";
-  private static final String OWN_DO_NOT_DISRUPT = Api.GROUP + "/do-not-disrupt";
 
   private final Writes writes;
 
@@ -75,7 +71,7 @@ final class AutoscalerAnnotations {
 
   /** Returns the merge patch for the wanted value, which is empty for no annotation. */
   static Map<String, String> changes(Pod pod, String wanted) {
-    return changes(pod, SAFE_TO_EVICT, OWN, wanted);
+    return changes(pod, SAFE_TO_EVICT, ClusterKeys.SAFE_TO_EVICT.name(), wanted);
   }
 
   private static Map<String, String> changes(Pod pod, String key, String own, String wanted) {
@@ -90,6 +86,6 @@ final class AutoscalerAnnotations {
   }
 
   static Map<String, String> karpenterChanges(Pod pod, boolean safe) {
-    return changes(pod, DO_NOT_DISRUPT, OWN_DO_NOT_DISRUPT, safe ? "" : "true");
+    return changes(pod, DO_NOT_DISRUPT, ClusterKeys.DO_NOT_DISRUPT.name(), safe ? "" : "true");
   }
 }

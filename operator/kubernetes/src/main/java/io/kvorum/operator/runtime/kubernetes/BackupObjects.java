@@ -16,7 +16,8 @@ import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec;
 import io.kvorum.operator.crd.KvorumBackupSpec.DeletionPolicy;
 import io.kvorum.operator.crd.KvorumBackupSpec.Type;
-import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.shared.keys.BackupKeys;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -82,8 +83,8 @@ public final class BackupObjects {
     String cluster = delta.getSpec().clusterRef();
     KvorumBackup object = new KvorumBackup();
     object.setMetadata(new ObjectMetaBuilder().withName(delta.getMetadata().getName()).withNamespace(delta.getMetadata().getNamespace())
-        .addToLabels(Names.CLUSTER, cluster).addToLabels(delta.getMetadata().getLabels()).build());
-    object.getMetadata().setAnnotations(Map.of(StoredStatus.ANNOTATION, StoredStatus.update(object, delta.known()).orElseThrow(), Names.VERIFY, request));
+        .addToLabels(ClusterKeys.CLUSTER.name(), cluster).addToLabels(delta.getMetadata().getLabels()).build());
+    object.getMetadata().setAnnotations(Map.of(BackupKeys.STORED_STATUS.name(), StoredStatus.update(object, delta.known()).orElseThrow(), BackupKeys.VERIFY.name(), request));
     object.setSpec(new KvorumBackupSpec(cluster, Type.DELTA, null, null, false, DeletionPolicy.RETAIN));
     return object;
   }
@@ -93,7 +94,7 @@ public final class BackupObjects {
     if (client.resources(KvorumBackup.class).inNamespace(namespace).withName(backup).get() == null) {
       recorded(client, namespace, backup).ifPresent(delta -> client.resource(objectOf(delta, request)).create());
     }
-    String patch = Serialization.asJson(Map.of("metadata", Map.of("annotations", Map.of(Names.VERIFY, request))));
+    String patch = Serialization.asJson(Map.of("metadata", Map.of("annotations", Map.of(BackupKeys.VERIFY.name(), request))));
     client.resources(KvorumBackup.class).inNamespace(namespace).withName(backup).patch(PatchContext.of(PatchType.JSON_MERGE), patch);
   }
 

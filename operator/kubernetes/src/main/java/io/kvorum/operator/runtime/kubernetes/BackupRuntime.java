@@ -19,7 +19,6 @@ import io.kvorum.operator.backup.PendingRestores;
 import io.kvorum.operator.backup.RecordedDeltas;
 import io.kvorum.operator.backup.ScheduleObservation;
 import io.kvorum.operator.backup.StoredStatus;
-import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumBackupScheduleStatus;
@@ -30,13 +29,13 @@ import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumResource;
 import io.kvorum.operator.desired.BackupJob;
 import io.kvorum.operator.desired.Defaults;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Revision;
 import io.kvorum.operator.desired.RevisionRecord;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.event.Readiness;
 import io.kvorum.operator.runtime.Owners;
 import io.kvorum.operator.runtime.RefusedException;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.net.HttpURLConnection;
 import java.time.Clock;
 import java.time.Duration;
@@ -49,9 +48,6 @@ import java.util.Optional;
 public final class BackupRuntime {
   /** Label by which the Job controller marks pods. */
   private static final String JOB_NAME = "batch.kubernetes.io/job-name";
-
-  /** Annotation of a Job: the UID, the generation and the revision of the cluster that it was created from. */
-  private static final String SPEC_REVISION = Api.GROUP + "/cluster-generation";
 
   /** The Job controller makes a pod within this, if it can. */
   private static final Duration POD_AWAITED = Duration.ofSeconds(5);
@@ -112,7 +108,7 @@ public final class BackupRuntime {
 
   /** A Job's pod template is immutable, so a correction of the cluster's spec reaches only a new Job. */
   private boolean waitsWithOldSpec(Job job, List<JobState> states, Optional<KvorumCluster> cluster) {
-    String revision = job.getMetadata().getAnnotations().get(SPEC_REVISION);
+    String revision = job.getMetadata().getAnnotations().get(BackupKeys.CLUSTER_GENERATION.name());
     return revision != null && cluster.filter(now -> !specRevision(now).equals(revision)).isPresent()
         && states.stream().anyMatch(state -> state.name().equals(job.getMetadata().getName()) && state.phase() == JobState.Phase.WAITING);
   }
@@ -125,7 +121,7 @@ public final class BackupRuntime {
   /** The operator made it for an earlier backup of this name. */
   private static boolean isStray(KvorumBackup backup, Job job) {
     Map<String, String> labels = job.getMetadata().getLabels();
-    return job.getMetadata().getOwnerReferences().isEmpty() && labels.containsKey(Names.BACKUP_JOB)
+    return job.getMetadata().getOwnerReferences().isEmpty() && labels.containsKey(BackupKeys.BACKUP_JOB.name())
         && labels.entrySet().containsAll(BackupJob.selector(backup.getMetadata().getName()).entrySet());
   }
 
@@ -225,7 +221,7 @@ public final class BackupRuntime {
       });
       // The uid keeps the patch off a new object of the same name.
       RefusedException.tolerate(
-          () -> writes.merge(backup, Map.of("metadata", Map.of("uid", backup.getMetadata().getUid(), "annotations", Map.of(StoredStatus.ANNOTATION, text)))));
+          () -> writes.merge(backup, Map.of("metadata", Map.of("uid", backup.getMetadata().getUid(), "annotations", Map.of(BackupKeys.STORED_STATUS.name(), text)))));
     });
   }
 
@@ -268,14 +264,14 @@ public final class BackupRuntime {
           RefusedException.tolerate(() -> markers.ensure(backup, seen::cluster));
         }
         Job job = create.shared() ? BackupJob.allowSharedRepository(job(create, seen)) : job(create, seen);
-        writes.create(seen.cluster().map(cluster -> job.edit().editMetadata().addToAnnotations(SPEC_REVISION, specRevision(cluster)).endMetadata().build()).orElse(job));
+        writes.create(seen.cluster().map(cluster -> job.edit().editMetadata().addToAnnotations(BackupKeys.CLUSTER_GENERATION.name(), specRevision(cluster)).endMetadata().build()).orElse(job));
       }
       case BackupAction.DeleteJob delete -> delete(backup, delete.name());
       case BackupAction.CreateBackup create -> BackupObjects.create(writes, backup.getMetadata().getNamespace(), create);
       case BackupAction.DeleteBackup delete -> BackupObjects.delete(client, backup.getMetadata().getNamespace(), delete);
       case BackupAction.WriteStatuses statuses -> statuses.updates().forEach(this::writeUnlessChanged);
       case BackupAction.RecordDeltas step -> writes.noting(step.base(), () -> BackupObjects.record(client, step, seen.backups()));
-      case BackupAction.KeepDependents keep -> writes.annotate(keep.base(), Map.of(JobScope.KEEP_DEPENDENTS, backup.getMetadata().getName()));
+      case BackupAction.KeepDependents keep -> writes.annotate(keep.base(), Map.of(BackupKeys.KEEP_DEPENDENTS.name(), backup.getMetadata().getName()));
       // The framework takes the finalizer off.
       case BackupAction.Release release -> RefusedException.tolerate(() -> markers.release(backup));
     }

@@ -26,11 +26,11 @@ import io.kvorum.operator.desired.TemplateHash;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.runtime.Owners;
 import io.kvorum.operator.runtime.RefusedException;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.status.Refusal;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -93,7 +93,7 @@ final class BaseObjects {
   void claims(KvorumCluster cluster, List<PersistentVolumeClaim> claims) {
     for (PersistentVolumeClaim claim : claims) {
       Map<String, String> labels = claim.getMetadata().getLabels();
-      if (labels.containsKey(Names.MEMBER) && !labels.containsKey(Names.FORMER_MEMBER)) {
+      if (labels.containsKey(ClusterKeys.MEMBER.name()) && !labels.containsKey(ClusterKeys.FORMER_MEMBER_ID.name())) {
         SpecMetadata.ofClaims(cluster).patch(claim).ifPresent(patch -> RefusedException.tolerate(() -> writes.merge(claim, patch)));
         RefusedException.tolerate(() -> attributesClass(cluster, claim));
       }
@@ -136,7 +136,7 @@ final class BaseObjects {
   }
 
   private static boolean isOutdated(Pod pod, Effective own) {
-    return !TemplateHash.normalized(Surroundings.annotation(pod, Names.TEMPLATE_HASH), own.cluster(), own.defaults()).equals(TemplateHash.of(own.cluster(), own.defaults()));
+    return !TemplateHash.normalized(ClusterKeys.TEMPLATE_HASH.text(pod), own.cluster(), own.defaults()).equals(TemplateHash.of(own.cluster(), own.defaults()));
   }
 
   /**
@@ -151,12 +151,8 @@ final class BaseObjects {
 
   /** How a pod was started. */
   static MemberConfig.Beginning beginning(Pod pod) {
-    String mode = Surroundings.annotation(pod, Names.START_MODE);
-    String peers = Surroundings.annotation(pod, Names.START_PEERS);
     return new MemberConfig.Beginning(
-        Arrays.stream(StartMode.values()).filter(one -> one.name().equals(mode)).findFirst().orElse(StartMode.EXISTING),
-        Surroundings.annotation(pod, Names.START_TOKEN),
-        peers.isEmpty() ? List.of() : Arrays.asList(peers.split(",")));
+        ClusterKeys.START_MODE.value(pod).orElse(StartMode.EXISTING), ClusterKeys.START_TOKEN.text(pod), ClusterKeys.START_PEERS.value(pod).orElse(List.of()));
   }
 
   /**
@@ -178,10 +174,10 @@ final class BaseObjects {
 
   private void metadata(KvorumCluster cluster, KvorumMember member, Pod pod, String certificates) {
     Map<String, String> labels = pod.getMetadata().getLabels();
-    Map<String, String> wanted = MemberPod.labels(cluster, member, "true".equals(labels.get(Names.SERVING)));
+    Map<String, String> wanted = MemberPod.labels(cluster, member, ClusterKeys.SERVING.value(pod).orElse(false));
     if (member.getStatus() == null || member.getStatus().role() == null) {
       // A restored pod keeps serving while the role of its member is not known.
-      wanted.remove(Names.ROLE);
+      wanted.remove(ClusterKeys.ROLE.name());
     }
     if (!labels.entrySet().containsAll(wanted.entrySet())) {
       writes.label(pod, wanted);
@@ -190,9 +186,9 @@ final class BaseObjects {
     if (!pod.getMetadata().getAnnotations().containsKey(Names.SAFE_TO_EVICT)) {
       annotations.put(Names.SAFE_TO_EVICT, "tmp");
     }
-    annotations.put(Names.CONFIG_HASH, PodConfig.options(cluster, member.getSpec(), nextBeginning(cluster, pod)).hash());
+    annotations.put(ClusterKeys.CONFIG_HASH.name(), PodConfig.options(cluster, member.getSpec(), nextBeginning(cluster, pod)).hash());
     if (!certificates.isEmpty()) {
-      annotations.put(Names.CERTIFICATES_HASH, certificates);
+      annotations.put(ClusterKeys.CERTIFICATES_HASH.name(), certificates);
     }
     if (!pod.getMetadata().getAnnotations().entrySet().containsAll(annotations.entrySet())) {
       writes.annotate(pod, annotations);

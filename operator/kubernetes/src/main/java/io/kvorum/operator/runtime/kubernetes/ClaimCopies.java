@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Storage;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.net.HttpURLConnection;
 import java.time.Clock;
 import java.time.Duration;
@@ -20,9 +21,6 @@ import java.util.Optional;
  * in time, is not waited for.
  */
 final class ClaimCopies {
-  /** Annotation of a claim whose storage makes no copies. */
-  static final String NO_COPY = "kvorum.io/no-copy";
-
   private final KubernetesClient client;
   /** How long a copy may take. */
   static final Duration PATIENCE = Duration.ofMinutes(5);
@@ -47,16 +45,16 @@ final class ClaimCopies {
     PersistentVolumeClaim copy =
         client.persistentVolumeClaims().inNamespace(original.getMetadata().getNamespace()).withName(Names.copyOf(original.getMetadata().getName())).get();
     if (copy != null && Ownership.of(copy, Storage.copy(cluster, member, original, memberId)) != Ownership.Owner.OURS) {
-      writes.annotate(original, Map.of(NO_COPY, RefusalTracker.name(copy) + ": " + Ownership.describeOwner(copy)));
+      writes.annotate(original, Map.of(ClusterKeys.NO_COPY.name(), RefusalTracker.name(copy) + ": " + Ownership.describeOwner(copy)));
     } else if (copy != null) {
       giveUp(copy).ifPresent(why -> {
         writes.noting(copy, () -> Writes.deleted(client, copy));
-        writes.annotate(original, Map.of(NO_COPY, why));
+        writes.annotate(original, Map.of(ClusterKeys.NO_COPY.name(), why));
       });
     } else if (canCopy(original.getSpec().getStorageClassName())) {
       writes.create(Storage.copy(cluster, member, original, memberId));
     } else {
-      writes.annotate(original, Map.of(NO_COPY, "the storage class cannot clone volumes at once"));
+      writes.annotate(original, Map.of(ClusterKeys.NO_COPY.name(), "the storage class cannot clone volumes at once"));
     }
   }
 

@@ -7,8 +7,8 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.inject.Injection;
-import io.kvorum.operator.users.UserSecret;
-import io.kvorum.operator.workload.AgentSecret;
+import io.kvorum.operator.shared.keys.InjectionKeys;
+import io.kvorum.operator.shared.keys.UserKeys;
 import io.kvorum.operator.workload.Declaration;
 import java.net.HttpURLConnection;
 import java.util.ArrayList;
@@ -31,8 +31,8 @@ final class ClientSecrets {
     String name = cluster.getMetadata().getName();
     String own = cluster.getMetadata().getNamespace();
     return Stream.of(
-            Map.of(UserSecret.CLUSTER, name, UserSecret.CLUSTER_NAMESPACE, own),
-            Map.of(AgentSecret.CLUSTER, name, AgentSecret.CLUSTER_NAMESPACE, own))
+            Map.of(UserKeys.USER_OF.name(), name, UserKeys.USER_OF_NAMESPACE.name(), own),
+            Map.of(UserKeys.AGENT_OF.name(), name, UserKeys.AGENT_OF_NAMESPACE.name(), own))
         .flatMap(
             labels ->
                 inAllowedNamespaces(
@@ -54,7 +54,7 @@ final class ClientSecrets {
                 client
                     .pods()
                     .inNamespace(namespace)
-                    .withLabel(Declaration.INJECT, cluster.getMetadata().getName())
+                    .withLabel(InjectionKeys.INJECT.name(), cluster.getMetadata().getName())
                     .list()
                     .getItems())
         .filter(pod -> !Surroundings.pod(pod).ended() && Injection.hasAgentWithoutCertificate(pod))

@@ -12,13 +12,13 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumMember;
 import io.kvorum.operator.crd.KvorumMemberSpec;
 import io.kvorum.operator.crd.KvorumOperation;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.Observation.ClaimState;
 import io.kvorum.operator.observe.Observation.NodeState;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.RestoreSources;
 import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime.Target;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -79,7 +79,7 @@ final class ClusterReader {
           .noneMatch(
               claim ->
                   claim.getMetadata().getName().equals(name)
-                      && !claim.getMetadata().getLabels().containsKey(Names.FORMER_MEMBER))) {
+                      && !ClusterKeys.FORMER_MEMBER_ID.isOn(claim))) {
         claims.removeIf(claim -> claim.getMetadata().getName().equals(name));
         claimNamed(name).map(claim -> Surroundings.labelled(claim, member)).ifPresent(claims::add);
       }
@@ -96,7 +96,7 @@ final class ClusterReader {
         ? client
             .persistentVolumeClaims()
             .inNamespace(target.namespace())
-            .withLabel(Names.CLUSTER, target.name())
+            .withLabel(ClusterKeys.CLUSTER.name(), target.name())
             .list()
             .getItems()
         : cachedClaims();

@@ -18,6 +18,7 @@ import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.plan.DataVerdict;
 import io.kvorum.operator.runtime.Owners;
 import io.kvorum.operator.runtime.RefusedException;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -214,7 +215,7 @@ final class Inspections {
     return client
         .pods()
         .inNamespace(cluster.getMetadata().getNamespace())
-        .withLabel(Names.INSPECTION, cluster.getMetadata().getName())
+        .withLabel(ClusterKeys.INSPECTION.name(), cluster.getMetadata().getName())
         .list()
         .getItems()
         .stream()
@@ -223,10 +224,10 @@ final class Inspections {
   }
 
   private static String member(HasMetadata object) {
-    return object.getMetadata().getLabels().getOrDefault(Names.MEMBER, "");
+    return ClusterKeys.MEMBER.text(object);
   }
 
   private static String template(Pod pod) {
-    return Surroundings.annotation(pod, Names.TEMPLATE_HASH);
+    return ClusterKeys.TEMPLATE_HASH.text(pod);
   }
 }

@@ -12,6 +12,7 @@ import io.kvorum.operator.backup.JobState.Phase;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.desired.BackupJob;
 import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -31,7 +32,7 @@ final class JobStates {
     String name = job.getMetadata().getName();
     String number = name.substring(name.lastIndexOf('-') + 1);
     return number.matches("[0-9]{1,6}") && Stream.of(BackupJob.Kind.values())
-        .anyMatch(kind -> kind.text().equals(job.getMetadata().getLabels().get(Names.BACKUP_JOB)) && name.equals(Names.backupJob(backup, kind, Integer.parseInt(number))));
+        .anyMatch(kind -> kind.text().equals(job.getMetadata().getLabels().get(BackupKeys.BACKUP_JOB.name())) && name.equals(Names.backupJob(backup, kind, Integer.parseInt(number))));
   }
 
   /** A running Job with the last line of progress in its log. Nothing else of a log is shown: more people may read a status. */
@@ -45,7 +46,7 @@ final class JobStates {
    * @param refusal why there is no pod, as far as that is known
    */
   static JobState state(Job job, List<Pod> pods, String refusal) {
-    BackupJob.Kind kind = BackupJob.Kind.valueOf(job.getMetadata().getLabels().get(Names.BACKUP_JOB).toUpperCase(Locale.ROOT));
+    BackupJob.Kind kind = BackupJob.Kind.valueOf(job.getMetadata().getLabels().get(BackupKeys.BACKUP_JOB.name()).toUpperCase(Locale.ROOT));
     Optional<Pod> pod = pods.stream().max(Comparator.comparing(one -> one.getMetadata().getCreationTimestamp()));
     Optional<ContainerStatus> container =
         pod.filter(one -> one.getStatus() != null)

@@ -19,6 +19,7 @@ import io.kvorum.operator.desired.SpecMetadata;
 import io.kvorum.operator.desired.TemplateHash;
 import io.kvorum.operator.runtime.RefusedException;
 import io.kvorum.operator.runtime.RevisionStore;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -123,12 +124,12 @@ final class KubernetesRevisions implements RevisionStore {
 
   /** The object gets its new resourceVersion, because this reconcile still writes its status. */
   private void annotate(HasMetadata object, String text) {
-    if (Surroundings.annotation(object, RevisionRecord.ANNOTATION).equals(text)) {
+    if (ClusterKeys.SERVED_REVISION.text(object).equals(text)) {
       return;
     }
     Map<String, String> annotations = new HashMap<>();
-    annotations.put(RevisionRecord.ANNOTATION, text);
-    annotations.put(UnrecordedRevision.LAST_IMAGE, null);
+    annotations.put(ClusterKeys.SERVED_REVISION.name(), text);
+    annotations.put(ClusterKeys.LAST_IMAGE.name(), null);
     String version = object.getMetadata().getResourceVersion();
     String patch =
         Serialization.asJson(

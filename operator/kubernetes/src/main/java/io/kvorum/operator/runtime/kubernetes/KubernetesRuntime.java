@@ -42,6 +42,7 @@ import io.kvorum.operator.runtime.CertificateKeeper;
 import io.kvorum.operator.runtime.ClusterRuntime;
 import io.kvorum.operator.runtime.RefusedException;
 import io.kvorum.operator.runtime.RevisionStore;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.status.Refusal;
 import io.kvorum.operator.store.StoreAccess;
 import io.kvorum.operator.store.StoreAdmin;
@@ -220,7 +221,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
   }
 
   private List<KvorumMember> readMembers() {
-    return client.resources(KvorumMember.class).inNamespace(target.namespace()).withLabel(Names.CLUSTER, target.name()).list().getItems();
+    return client.resources(KvorumMember.class).inNamespace(target.namespace()).withLabel(ClusterKeys.CLUSTER.name(), target.name()).list().getItems();
   }
 
   /** Only a reconcile reads the objects that have no informer. */
@@ -262,7 +263,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
 
   /** Whether the API server has exactly these objects with the cluster's label. It sends only their metadata. */
   private <T extends HasMetadata> boolean areCurrent(Class<T> kind, List<T> known) {
-    var stored = client.resources(kind).inNamespace(target.namespace()).withLabel(Names.CLUSTER, target.name()).listAsPartialObjectMetadata();
+    var stored = client.resources(kind).inNamespace(target.namespace()).withLabel(ClusterKeys.CLUSTER.name(), target.name()).listAsPartialObjectMetadata();
     return Caches.versions(stored.getItems()).equals(Caches.versions(known));
   }
 
@@ -501,7 +502,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
   public void serveClients(String member, boolean serve) {
     pods().stream()
         .filter(pod -> pod.getMetadata().getName().equals(member))
-        .forEach(pod -> writes.label(pod, Map.of(Names.SERVING, Boolean.toString(serve))));
+        .forEach(pod -> writes.label(pod, Map.of(ClusterKeys.SERVING.name(), Boolean.toString(serve))));
   }
 
   @Override

@@ -15,6 +15,7 @@ import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.desired.Services;
 import io.kvorum.operator.runtime.Owners;
 import io.kvorum.operator.runtime.SecretStore;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.util.HashMap;
@@ -58,7 +59,7 @@ final class KubernetesSecrets implements SecretStore {
   public Map<String, Secret> read(KvorumCluster cluster, Set<String> named) {
     String namespace = cluster.getMetadata().getNamespace();
     Map<String, Secret> found = new HashMap<>();
-    cached.orElseGet(() -> client.secrets().inNamespace(namespace).withLabel(Names.CLUSTER, cluster.getMetadata().getName()).list().getItems()).stream()
+    cached.orElseGet(() -> client.secrets().inNamespace(namespace).withLabel(ClusterKeys.CLUSTER.name(), cluster.getMetadata().getName()).list().getItems()).stream()
         .filter(secret -> !ofFormer(cluster, secret))
         .forEach(secret -> found.put(secret.getMetadata().getName(), secret));
     for (String name : named) {

@@ -17,6 +17,7 @@ import io.kvorum.operator.desired.Storage;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.runtime.Owners;
 import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime.Target;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -160,7 +161,7 @@ final class MemberLifecycle {
                 writes.label(
                     claim,
                     Map.of(
-                        Names.FORMER_MEMBER,
+                        ClusterKeys.FORMER_MEMBER_ID.name(),
                         joined(member) ? member.getStatus().memberID() : "never-joined"));
               } else {
                 writes.noting(claim, () -> Writes.deleteThis(client, claim));
@@ -190,10 +191,10 @@ final class MemberLifecycle {
       if (!delete && joined(member)) {
         Map<String, String> marks = new HashMap<>(AdoptionAnnotations.ofClaim(cluster, member));
         if (!marks.isEmpty()) {
-          marks.put(Names.RETAINED, "true");
+          marks.put(ClusterKeys.RETAINED.name(), "true");
         }
         if (member.getStatus().role() == KvorumMemberStatus.Role.LEADER) {
-          marks.put(Names.STOPPED_LAST, "true");
+          marks.put(ClusterKeys.STOPPED_LAST.name(), "true");
         }
         claim(cluster, member).ifPresent(claim -> writes.annotate(claim, marks));
       }

@@ -10,13 +10,13 @@ import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.MemberConfig;
 import io.kvorum.operator.desired.MemberPod;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.PodConfig;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.procedure.RestoreInPlace;
 import io.kvorum.operator.runtime.Owners;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.store.StoreAdmin;
 import java.util.HashMap;
 import java.util.List;
@@ -143,7 +143,13 @@ final class MemberPods {
       return;
     }
     Map<String, String> annotations =
-        Map.of(Names.TEMPLATE_HASH, "", Names.IMAGE, image, Names.VERSION, Defaults.tag(image));
+        Map.of(
+            ClusterKeys.TEMPLATE_HASH.name(),
+            "",
+            ClusterKeys.IMAGE.name(),
+            image,
+            ClusterKeys.VERSION.name(),
+            Defaults.tag(image));
     writes.mergeByKeys(
         pod,
         Map.of(

@@ -11,6 +11,7 @@ import io.kvorum.operator.crd.PodTemplate;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.Spread;
 import io.kvorum.operator.observe.Placement;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -24,9 +25,6 @@ import java.util.stream.Collectors;
 
 /** Finds the nodes that could take a member. Not thread-safe. */
 final class NodePlacement {
-  /** Marks the pods whose placement the operator may correct, which are those since 0.5.0. */
-  static final String MOVABLE = Api.GROUP + "/movable";
-
   /** A move names at most so many nodes, so more that are equally good would change nothing. */
   private static final int ALIKE_MAX = 32;
 
@@ -68,7 +66,7 @@ final class NodePlacement {
     return new Placement(
         nodes.stream().map(this::describe).toList(),
         reachable,
-        pods.stream().allMatch(pod -> Surroundings.annotation(pod, MOVABLE).isEmpty()),
+        pods.stream().allMatch(pod -> ClusterKeys.MOVABLE.text(pod).isEmpty()),
         podRejection);
   }
 

@@ -3,7 +3,6 @@ package io.kvorum.operator.runtime.kubernetes;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
@@ -15,6 +14,7 @@ import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.plan.task.OperationHistory;
 import io.kvorum.operator.runtime.Owners;
 import io.kvorum.operator.runtime.RefusedException;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.status.OperationStatuses;
 import java.time.Clock;
 import java.util.List;
@@ -29,9 +29,6 @@ import java.util.logging.Logger;
  */
 public final class OperationRecords {
   private static final Logger LOG = Logger.getLogger(OperationRecords.class.getName());
-
-  /** Marks a history that outlives its cluster, as the PVCs may. */
-  private static final String RETAINED = Api.GROUP + "/retained";
 
   private final KubernetesClient client;
   private final Clock clock;
@@ -132,12 +129,15 @@ public final class OperationRecords {
         writes.create(wanted);
       }
       boolean retained =
-          history.outlivesCluster(operation)
-              || (found != null && found.getMetadata().getAnnotations().containsKey(RETAINED));
+          history.outlivesCluster(operation) || (found != null && ClusterKeys.RETAINED.isOn(found));
       // An orphan deletion or a restore may have removed the owner.
       Map<String, ?> metadata =
           retained
-              ? Map.of("ownerReferences", List.of(), "annotations", Map.of(RETAINED, "true"))
+              ? Map.of(
+                  "ownerReferences",
+                  List.of(),
+                  "annotations",
+                  Map.of(ClusterKeys.RETAINED.name(), "true"))
               : Map.of("ownerReferences", List.of(Owners.controlledBy(cluster)));
       writes.merge(wanted, Map.of("metadata", metadata, "data", patch));
       return true;

@@ -7,13 +7,13 @@ import io.fabric8.kubernetes.api.model.apps.ControllerRevisionBuilder;
 import io.fabric8.kubernetes.api.model.runtime.RawExtension;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec.DeletionPolicy;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.KubernetesJson;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.runtime.Owners;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.net.HttpURLConnection;
 import java.util.Map;
 import java.util.Optional;
@@ -29,15 +29,6 @@ import java.util.function.Supplier;
  * controller's bookkeeping.
  */
 final class OrphanMarkers {
-  /** Annotation of a marker: the UID of the backup that it was created for. */
-  private static final String BACKUP_UID = Api.GROUP + "/backup-uid";
-
-  /**
-   * Annotation of a marker. The immutable data cannot hold the settings: a patch encodes it anew,
-   * so the API server would reject the garbage collector's removal of the owner.
-   */
-  private static final String JOB_SETTINGS = Api.GROUP + "/job-settings";
-
   private final KubernetesClient client;
   private final Writes writes;
 
@@ -57,7 +48,10 @@ final class OrphanMarkers {
           .map(StandIn::jobSettings)
           .ifPresent(
               settings ->
-                  marker.getMetadata().getAnnotations().put(JOB_SETTINGS, settings.toString()));
+                  marker
+                      .getMetadata()
+                      .getAnnotations()
+                      .put(BackupKeys.JOB_SETTINGS.name(), settings.toString()));
       writes.createOnce(marker);
     }
   }
@@ -67,7 +61,8 @@ final class OrphanMarkers {
     String text =
         find(backup)
             .filter(marker -> isFor(backup, marker))
-            .map(marker -> marker.getMetadata().getAnnotations().get(JOB_SETTINGS))
+            .map(
+                marker -> marker.getMetadata().getAnnotations().get(BackupKeys.JOB_SETTINGS.name()))
             .orElse("{}");
     try {
       if (KubernetesJson.mapper().readTree(text) instanceof ObjectNode settings) {
@@ -98,7 +93,7 @@ final class OrphanMarkers {
     ControllerRevision wanted = marker(backup);
     try {
       return Optional.ofNullable(client.resource(wanted).get())
-          .filter(found -> found.getMetadata().getAnnotations().containsKey(BACKUP_UID));
+          .filter(found -> BackupKeys.BACKUP_UID.isOn(found));
     } catch (KubernetesClientException e) {
       if (e.getCode() != HttpURLConnection.HTTP_FORBIDDEN) {
         throw e;
@@ -116,7 +111,7 @@ final class OrphanMarkers {
     return backup
         .getMetadata()
         .getUid()
-        .equals(marker.getMetadata().getAnnotations().get(BACKUP_UID));
+        .equals(marker.getMetadata().getAnnotations().get(BackupKeys.BACKUP_UID.name()));
   }
 
   private static ControllerRevision marker(KvorumBackup backup) {
@@ -124,8 +119,8 @@ final class OrphanMarkers {
         .withNewMetadata()
         .withName("kvorumbackup-" + backup.getMetadata().getName())
         .withNamespace(backup.getMetadata().getNamespace())
-        .addToLabels(Names.BACKUP, Names.label(backup.getMetadata().getName()))
-        .addToAnnotations(BACKUP_UID, backup.getMetadata().getUid())
+        .addToLabels(BackupKeys.BACKUP.name(), Names.label(backup.getMetadata().getName()))
+        .addToAnnotations(BackupKeys.BACKUP_UID.name(), backup.getMetadata().getUid())
         .withOwnerReferences(Owners.controlledBy(backup))
         .endMetadata()
         .withData(new RawExtension(Map.of()))

@@ -3,6 +3,7 @@ package io.kvorum.operator.runtime.kubernetes;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.shared.keys.InjectionKeys;
 import io.kvorum.operator.workload.AgentSecret;
 import io.kvorum.operator.workload.Declaration;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
@@ -36,7 +37,7 @@ public final class OrphanedSecrets {
       return;
     }
     boolean pods =
-        client.pods().inNamespace(workload.get().namespace()).withLabel(Declaration.INJECT, cluster.get().name()).list().getItems().stream()
+        client.pods().inNamespace(workload.get().namespace()).withLabel(InjectionKeys.INJECT.name(), cluster.get().name()).list().getItems().stream()
             .anyMatch(pod -> WorkloadScope.mounted(pod, cluster.get()).orElseGet(() -> Workload.of(pod)).equals(workload.get()));
     if (pods) {
       return;

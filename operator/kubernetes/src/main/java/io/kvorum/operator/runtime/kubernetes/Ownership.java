@@ -10,6 +10,7 @@ import io.kvorum.operator.crd.KvorumMember;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.runtime.Owners;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -86,7 +87,7 @@ final class Ownership {
 
   /** Whether the labels say that the operator made the object for this cluster. */
   static boolean isManagedFor(HasMetadata found, String cluster) {
-    return managed(found) && cluster.equals(labels(found).get(Names.CLUSTER));
+    return managed(found) && cluster.equals(labels(found).get(ClusterKeys.CLUSTER.name()));
   }
 
   /** Unlike the managed fields, this label survives every backup tool. */
@@ -108,9 +109,11 @@ final class Ownership {
   private static boolean hasSameLabels(HasMetadata found, HasMetadata wanted) {
     Map<String, String> labels = labels(found);
     Map<String, String> expected = labels(wanted);
-    return expected.containsKey(Names.CLUSTER)
-        && Objects.equals(labels.get(Names.CLUSTER), expected.get(Names.CLUSTER))
-        && Objects.equals(labels.get(Names.MEMBER), expected.get(Names.MEMBER));
+    return expected.containsKey(ClusterKeys.CLUSTER.name())
+        && Objects.equals(
+            labels.get(ClusterKeys.CLUSTER.name()), expected.get(ClusterKeys.CLUSTER.name()))
+        && Objects.equals(
+            labels.get(ClusterKeys.MEMBER.name()), expected.get(ClusterKeys.MEMBER.name()));
   }
 
   private static Map<String, String> labels(HasMetadata object) {

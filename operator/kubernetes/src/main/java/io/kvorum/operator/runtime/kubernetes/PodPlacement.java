@@ -14,6 +14,7 @@ import io.kvorum.operator.desired.Spread;
 import io.kvorum.operator.plan.ActionParameters.Destination;
 import io.kvorum.operator.plan.MoveState;
 import io.kvorum.operator.plan.Situation;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -29,7 +30,7 @@ record PodPlacement(KvorumCluster cluster, List<KvorumMember> members, List<Node
    */
   Pod spread(
       Pod pod, KvorumMember member, List<Pod> pods, Supplier<Optional<PersistentVolume>> volume) {
-    pod.getMetadata().getAnnotations().put(NodePlacement.MOVABLE, "true");
+    pod.getMetadata().getAnnotations().put(ClusterKeys.MOVABLE.name(), "true");
     boolean zoned = nodes.stream().allMatch(node -> label(node, Spread.ZONE) != null);
     Pod spread = zoned ? pod : Spread.forUnlabelledNodes(pod, cluster);
     List<String> keys = Spread.requiredKeys(cluster.getSpec());
@@ -53,7 +54,7 @@ record PodPlacement(KvorumCluster cluster, List<KvorumMember> members, List<Node
     String last = member.getStatus() == null ? "" : member.getStatus().nodeName();
     long others =
         pods.stream()
-            .filter(pod -> Names.VOTER.equals(label(pod, Names.ROLE)))
+            .filter(pod -> Names.VOTER.equals(ClusterKeys.ROLE.text(pod)))
             .map(Surroundings::pod)
             .filter(pod -> pod.ready() && !pod.terminating())
             .filter(pod -> !pod.member().equals(member.getSpec().memberName()))

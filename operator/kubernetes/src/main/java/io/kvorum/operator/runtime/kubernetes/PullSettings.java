@@ -1,12 +1,11 @@
 package io.kvorum.operator.runtime.kubernetes;
 
 import io.fabric8.kubernetes.api.model.Pod;
-import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.Images;
 import io.kvorum.operator.desired.MemberPod;
-import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.stream.Collectors;
 
 /**
@@ -15,13 +14,13 @@ import java.util.stream.Collectors;
  * for, because admission plugins change both fields.
  */
 final class PullSettings {
-  private static final String ANNOTATION = Api.GROUP + "/pull-settings";
-
   private PullSettings() {}
 
   /** Annotates a pod that is about to be created. */
   static void record(Pod pod, KvorumCluster cluster, Defaults defaults) {
-    pod.getMetadata().getAnnotations().put(ANNOTATION, wanted(cluster, defaults));
+    pod.getMetadata()
+        .getAnnotations()
+        .put(ClusterKeys.PULL_SETTINGS.name(), wanted(cluster, defaults));
   }
 
   /**
@@ -29,14 +28,18 @@ final class PullSettings {
    */
   static Pod outdatedIfCorrected(Pod pod, KvorumCluster cluster, Defaults defaults) {
     return Surroundings.imageFault(pod)
-            && !Surroundings.annotation(pod, ANNOTATION).equals(wanted(cluster, defaults))
-        ? pod.edit().editMetadata().removeFromAnnotations(Names.TEMPLATE_HASH).endMetadata().build()
+            && !ClusterKeys.PULL_SETTINGS.text(pod).equals(wanted(cluster, defaults))
+        ? pod.edit()
+            .editMetadata()
+            .removeFromAnnotations(ClusterKeys.TEMPLATE_HASH.name())
+            .endMetadata()
+            .build()
         : pod;
   }
 
   /** Returns the pull policy that the operator gave this pod. */
   static String policy(Pod pod) {
-    return Surroundings.annotation(pod, ANNOTATION).replaceFirst(",.*", "");
+    return ClusterKeys.PULL_SETTINGS.text(pod).replaceFirst(",.*", "");
   }
 
   private static String wanted(KvorumCluster cluster, Defaults defaults) {

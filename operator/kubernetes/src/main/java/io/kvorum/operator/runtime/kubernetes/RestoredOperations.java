@@ -1,8 +1,8 @@
 package io.kvorum.operator.runtime.kubernetes;
 
-import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationStatus;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.Map;
 
 /**
@@ -10,9 +10,6 @@ import java.util.Map;
  * again would repeat last week's restore in place or quorum recovery. Pure.
  */
 public final class RestoredOperations {
-  /** The annotation holds the uid that the operation had when it began. */
-  private static final String STARTED = Api.GROUP + "/started-as";
-
   /** Covers operations that ended under a release that did not write the annotation. */
   private static final String VELERO_LABEL = "velero.io/restore-name";
 
@@ -20,14 +17,14 @@ public final class RestoredOperations {
   public static final String MESSAGE =
       "this operation was restored or copied from one that may have run already, and is not"
           + " repeated; to run it, create a new one without the annotation "
-          + STARTED
+          + ClusterKeys.STARTED_AS
           + " and the label "
           + VELERO_LABEL;
 
   private RestoredOperations() {}
 
   public static boolean isRestored(KvorumOperation operation) {
-    String started = Surroundings.annotation(operation, STARTED);
+    String started = ClusterKeys.STARTED_AS.text(operation);
     return isPending(operation)
         && (started.isEmpty()
             ? operation.getMetadata().getLabels().containsKey(VELERO_LABEL)
@@ -36,9 +33,10 @@ public final class RestoredOperations {
 
   /** Returns the annotations that the operation lacks; none before it has begun. */
   public static Map<String, String> missingAnnotations(KvorumOperation operation) {
-    boolean complete =
-        isPending(operation) || !Surroundings.annotation(operation, STARTED).isEmpty();
-    return complete ? Map.of() : Map.of(STARTED, operation.getMetadata().getUid());
+    boolean complete = isPending(operation) || !ClusterKeys.STARTED_AS.text(operation).isEmpty();
+    return complete
+        ? Map.of()
+        : Map.of(ClusterKeys.STARTED_AS.name(), operation.getMetadata().getUid());
   }
 
   private static boolean isPending(KvorumOperation operation) {

@@ -5,11 +5,11 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumMember;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.MemberPod;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.TemplateHash;
 import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime.Installation;
 import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime.RolloutLimitException;
 import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime.Target;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -65,8 +65,7 @@ final class RolloutCoordinator {
   }
 
   String templateHash(KvorumCluster cluster, Pod pod) {
-    return TemplateHash.normalized(
-        Surroundings.annotation(pod, Names.TEMPLATE_HASH), cluster, defaults());
+    return TemplateHash.normalized(ClusterKeys.TEMPLATE_HASH.text(pod), cluster, defaults());
   }
 
   int otherRollouts() {
@@ -79,10 +78,12 @@ final class RolloutCoordinator {
     pods.stream()
         .filter(
             pod ->
-                Surroundings.annotation(pod, Names.IMAGE).isEmpty()
+                ClusterKeys.IMAGE.text(pod).isEmpty()
                     && templateHash(cluster, pod).equals(template))
         .forEach(
-            pod -> writes.annotate(pod, Map.of(Names.IMAGE, MemberPod.image(cluster, defaults()))));
+            pod ->
+                writes.annotate(
+                    pod, Map.of(ClusterKeys.IMAGE.name(), MemberPod.image(cluster, defaults()))));
   }
 
   /**

@@ -6,8 +6,8 @@ import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumOperation;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
@@ -32,9 +32,6 @@ import javax.crypto.spec.SecretKeySpec;
  * was created. The key is in a Secret in the operator's namespace, so that all replicas share it.
  */
 public final class SignedRequests {
-  /** Annotation of an operation: the API server's time of the request, and an HMAC. */
-  static final String SIGNATURE = Api.GROUP + "/request-signature";
-
   static final String SECRET = "kvorum-operator-request-key";
 
   /** A copy of a signed operation that is created later than this names nobody. */
@@ -65,13 +62,13 @@ public final class SignedRequests {
               operation
                   .getMetadata()
                   .getAnnotations()
-                  .put(SIGNATURE, signature(key, accepted, time));
+                  .put(ClusterKeys.REQUEST_SIGNATURE.name(), signature(key, accepted, time));
             });
   }
 
   /** Returns who has requested the operation, or an empty name if nothing proves that. */
   String requester(KvorumOperation operation) {
-    String found = Surroundings.annotation(operation, SIGNATURE);
+    String found = ClusterKeys.REQUEST_SIGNATURE.text(operation);
     String time = found.split(" ", 2)[0];
     boolean proven =
         isCreatedAt(operation, time)
@@ -79,7 +76,7 @@ public final class SignedRequests {
                 .map(key -> signature(key, operation, time))
                 .filter(expected -> MessageDigest.isEqual(bytes(expected), bytes(found)))
                 .isPresent();
-    return proven ? Surroundings.annotation(operation, KvorumOperation.REQUESTED_BY) : "";
+    return proven ? ClusterKeys.REQUESTED_BY.text(operation) : "";
   }
 
   private static boolean isCreatedAt(KvorumOperation operation, String time) {
@@ -98,7 +95,7 @@ public final class SignedRequests {
             time,
             metadata.getNamespace(),
             metadata.getName(),
-            Surroundings.annotation(operation, KvorumOperation.REQUESTED_BY),
+            ClusterKeys.REQUESTED_BY.text(operation),
             operation.getSpec());
     try {
       Mac mac = Mac.getInstance(ALGORITHM);

@@ -9,10 +9,10 @@ import io.kvorum.operator.crd.KvorumMember;
 import io.kvorum.operator.crd.UpdateSpec;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.MemberPod;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.TemplateHash;
 import io.kvorum.operator.plan.Rollout;
 import io.kvorum.operator.plan.Schedules;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -49,7 +49,7 @@ record StagedImageRollout(
                     pod ->
                         pod.getMetadata().getNamespace()
                             + "/"
-                            + pod.getMetadata().getLabels().get(Names.CLUSTER))),
+                            + pod.getMetadata().getLabels().get(ClusterKeys.CLUSTER.name()))),
         now);
   }
 
@@ -193,7 +193,7 @@ record StagedImageRollout(
 
   /** Returns the image that the operator asked for; pods of earlier releases do not record it. */
   static String image(Pod pod) {
-    String requested = Surroundings.annotation(pod, Names.IMAGE);
+    String requested = ClusterKeys.IMAGE.text(pod);
     if (!requested.isEmpty()) {
       return requested;
     }

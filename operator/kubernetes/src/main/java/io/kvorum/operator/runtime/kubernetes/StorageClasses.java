@@ -14,7 +14,7 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumMember;
 import io.kvorum.operator.crd.KvorumMemberStatus.Role;
-import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.net.HttpURLConnection;
 import java.util.Comparator;
 import java.util.List;
@@ -47,7 +47,7 @@ final class StorageClasses {
 
   private static Optional<String> requested(PersistentVolumeClaim claim) {
     return Optional.ofNullable(claim.getMetadata().getAnnotations())
-        .map(all -> all.get(Names.STORAGE_CLASS));
+        .map(all -> all.get(ClusterKeys.STORAGE_CLASS.name()));
   }
 
   /** Annotates the PVCs of earlier releases, under which the class could not change. */
@@ -57,7 +57,7 @@ final class StorageClasses {
     members.stream()
         .flatMap(member -> claimOf(member, claims))
         .filter(claim -> requested(claim).isEmpty())
-        .forEach(claim -> writes.annotate(claim, Map.of(Names.STORAGE_CLASS, wanted)));
+        .forEach(claim -> writes.annotate(claim, Map.of(ClusterKeys.STORAGE_CLASS.name(), wanted)));
   }
 
   /** Whether a volume of the wanted class is needed, and there is no such StorageClass. */
@@ -129,7 +129,7 @@ final class StorageClasses {
   /** Returns the pod with spread constraints that do not count this member. */
   static Pod ignoring(Pod pod, String member) {
     LabelSelectorRequirement others =
-        new LabelSelectorRequirement(Names.MEMBER, "NotIn", List.of(member));
+        new LabelSelectorRequirement(ClusterKeys.MEMBER.name(), "NotIn", List.of(member));
     Pod placed = new PodBuilder(pod).build();
     for (TopologySpreadConstraint constraint : placed.getSpec().getTopologySpreadConstraints()) {
       if (constraint.getLabelSelector() != null) {

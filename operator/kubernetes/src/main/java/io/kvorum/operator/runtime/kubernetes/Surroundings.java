@@ -24,6 +24,7 @@ import io.kvorum.operator.observe.Observation.NodeState;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.Observation.ResizeProblem;
 import io.kvorum.operator.observe.Observation.Termination;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -58,7 +59,7 @@ final class Surroundings {
   private Surroundings() {}
 
   static PodState pod(Pod pod) {
-    return pod(pod, annotation(pod, Names.TEMPLATE_HASH));
+    return pod(pod, ClusterKeys.TEMPLATE_HASH.text(pod));
   }
 
   static PodState pod(Pod pod, String templateHash) {
@@ -69,18 +70,18 @@ final class Surroundings {
     boolean running = container != null && container.getState() != null && container.getState().getRunning() != null;
     Waiting waiting = running ? new Waiting("", "") : waiting(pod, container);
     return new PodState(
-        pod.getMetadata().getLabels().getOrDefault(Names.MEMBER, pod.getMetadata().getName()),
+        pod.getMetadata().getLabels().getOrDefault(ClusterKeys.MEMBER.name(), pod.getMetadata().getName()),
         pod.getMetadata().getUid(),
         Instant.parse(pod.getMetadata().getCreationTimestamp()),
         templateHash,
-        annotation(pod, Names.VERSION),
+        ClusterKeys.VERSION.text(pod),
         holds(pod, "Ready"),
         running,
         pod.getMetadata().getDeletionTimestamp() != null,
         pod.getSpec().getNodeName() == null ? "" : pod.getSpec().getNodeName(),
         waiting.text(),
         container == null || container.getRestartCount() == null ? 0 : container.getRestartCount(),
-        "true".equals(pod.getMetadata().getLabels().get(Names.SERVING)),
+        ClusterKeys.SERVING.value(pod).orElse(false),
         ended(pod),
         waiting.word(),
         lastTermination(container),
@@ -250,7 +251,7 @@ final class Surroundings {
     Map<String, String> labels = claim.getMetadata().getLabels();
     String copy = Names.copyOf(claim.getMetadata().getName());
     return new ClaimState(
-        labels.containsKey(Names.FORMER_MEMBER) ? "" : labels.getOrDefault(Names.MEMBER, ""),
+        labels.containsKey(ClusterKeys.FORMER_MEMBER_ID.name()) ? "" : labels.getOrDefault(ClusterKeys.MEMBER.name(), ""),
         claim.getMetadata().getName(),
         claim.getMetadata().getUid(),
         phase.equals("Bound"),
@@ -259,7 +260,7 @@ final class Surroundings {
         storage(claim.getSpec().getResources() == null ? null : claim.getSpec().getResources().getRequests()),
         claim.getStatus() == null ? 0 : storage(claim.getStatus().getCapacity()),
         resize,
-        !annotation(claim, ClaimCopies.NO_COPY).isEmpty()
+        !ClusterKeys.NO_COPY.text(claim).isEmpty()
             || all.stream()
                 .anyMatch(one -> one.getMetadata().getName().equals(copy) && one.getStatus() != null && "Bound".equals(one.getStatus().getPhase())),
         problem,

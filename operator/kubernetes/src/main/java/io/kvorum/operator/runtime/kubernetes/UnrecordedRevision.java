@@ -3,7 +3,6 @@ package io.kvorum.operator.runtime.kubernetes;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.Pod;
-import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.crd.KvorumMember;
@@ -11,9 +10,9 @@ import io.kvorum.operator.desired.AuthAtStart;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.KubernetesJson;
 import io.kvorum.operator.desired.MemberPod;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Revision;
 import io.kvorum.operator.desired.TemplateHash;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -28,9 +27,6 @@ import java.util.regex.Pattern;
  */
 record UnrecordedRevision(
     KvorumCluster cluster, Defaults defaults, UnaryOperator<String> configFile) {
-  /** The annotation in which earlier operators kept the image that a member last served with. */
-  static final String LAST_IMAGE = Api.GROUP + "/last-image";
-
   /** An option of the file's top level, except for those that belong to one member or to TLS. */
   private static final Pattern OPTION =
       Pattern.compile(
@@ -55,7 +51,7 @@ record UnrecordedRevision(
   /** Returns the image that an earlier operator has recorded. */
   static Optional<String> lastImage(List<KvorumMember> members) {
     return members.stream()
-        .map(member -> Surroundings.annotation(member, LAST_IMAGE))
+        .map(member -> ClusterKeys.LAST_IMAGE.text(member))
         .filter(image -> image.contains(":"))
         .findFirst();
   }
@@ -127,7 +123,7 @@ record UnrecordedRevision(
 
   private boolean isTemplateOf(Pod pod, Revision revision) {
     Revision.Effective effective = revision.applyTo(cluster, defaults);
-    String recorded = Surroundings.annotation(pod, Names.TEMPLATE_HASH);
+    String recorded = ClusterKeys.TEMPLATE_HASH.text(pod);
     return TemplateHash.normalized(recorded, effective.cluster(), effective.defaults())
         .equals(TemplateHash.of(effective.cluster(), effective.defaults()));
   }

@@ -9,9 +9,8 @@ import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.kvorum.operator.crd.KvorumUser;
 import io.kvorum.operator.crd.KvorumUserStatus;
+import io.kvorum.operator.shared.keys.UserKeys;
 import io.kvorum.operator.users.SecretConsumer;
-import io.kvorum.operator.users.UserPlanner;
-import io.kvorum.operator.users.UserSecret;
 import io.kvorum.operator.users.UserStatus;
 import java.net.HttpURLConnection;
 import java.util.ArrayList;
@@ -84,7 +83,7 @@ public final class UserObjects {
     return client
         .secrets()
         .inNamespace(namespace)
-        .withLabel(UserSecret.USER, user)
+        .withLabel(UserKeys.USER.name(), user)
         .list()
         .getItems();
   }
@@ -139,14 +138,14 @@ public final class UserObjects {
     return patch;
   }
 
-  /** Sets {@link UserPlanner#SERVED}, and returns the object's new version. */
+  /** Sets {@code kvorum.io/secret-written-for}, and returns the object's new version. */
   KvorumUser mark(KvorumUser user, String marker) {
     Map<String, Object> metadata =
         Map.of(
             "resourceVersion",
             user.getMetadata().getResourceVersion(),
             "annotations",
-            Map.of(UserPlanner.SERVED, marker));
+            Map.of(UserKeys.SECRET_WRITTEN_FOR.name(), marker));
     return client
         .resource(user)
         .patch(PatchContext.of(PatchType.JSON_MERGE), json(Map.of("metadata", metadata)));

@@ -23,6 +23,9 @@ import io.kvorum.operator.inject.Injection;
 import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.runtime.CertificateKeeper;
 import io.kvorum.operator.runtime.StoreUsers;
+import io.kvorum.operator.shared.keys.ClusterKeys;
+import io.kvorum.operator.shared.keys.InjectionKeys;
+import io.kvorum.operator.shared.keys.UserKeys;
 import io.kvorum.operator.store.GrpcStoreAdmin;
 import io.kvorum.operator.store.GrpcUserAdmin;
 import io.kvorum.operator.store.StoreAccess;
@@ -302,7 +305,7 @@ public final class WorkloadRuntime implements AutoCloseable {
   /** Voters whose pod has an address. */
   private List<Endpoint> endpoints() {
     return installation.caches().pods(ref.namespace(), ref.name()).stream()
-        .filter(pod -> pod.getMetadata().getLabels().containsKey(Names.MEMBER) && !Names.LEARNER.equals(pod.getMetadata().getLabels().get(Names.ROLE)))
+        .filter(pod -> ClusterKeys.MEMBER.isOn(pod) && !Names.LEARNER.equals(pod.getMetadata().getLabels().get(ClusterKeys.ROLE.name())))
         .filter(pod -> pod.getStatus() != null && pod.getStatus().getPodIP() != null && pod.getMetadata().getDeletionTimestamp() == null)
         .map(pod -> pod.getMetadata().getName())
         .sorted()
@@ -408,7 +411,7 @@ public final class WorkloadRuntime implements AutoCloseable {
 
   /** Asks the API server, because a cache does not prove an absence. */
   private Stream<PodSeen> livePods(Workload workload, ClusterRef asked) {
-    return client.pods().inNamespace(workload.namespace()).withLabel(Declaration.INJECT).list().getItems().stream()
+    return client.pods().inNamespace(workload.namespace()).withLabel(InjectionKeys.INJECT.name()).list().getItems().stream()
         .flatMap(pod -> seen(pod).stream())
         .filter(pod -> pod.workload().equals(workload) && !pod.ended() && pod.declaration().cluster().equals(asked));
   }
@@ -465,7 +468,7 @@ public final class WorkloadRuntime implements AutoCloseable {
     String templates = ServedTemplates.wanted(present, injected.getOrDefault(workload, List.of()));
     Map<String, Object> about =
         Map.of(
-            "labels", wanted.getMetadata().getLabels(), "annotations", Map.of(AgentSecret.UID, present.getMetadata().getUid(), ServedTemplates.ANNOTATION, templates), "resourceVersion",
+            "labels", wanted.getMetadata().getLabels(), "annotations", Map.of(UserKeys.WRITTEN_AS.name(), present.getMetadata().getUid(), UserKeys.SERVED_TEMPLATES.name(), templates), "resourceVersion",
             present.getMetadata().getResourceVersion());
     client.resource(present).patch(PatchContext.of(PatchType.JSON_MERGE), Serialization.asJson(Map.of("metadata", about, "data", data)));
   }

@@ -26,6 +26,7 @@ import io.kvorum.operator.observe.Inventory.Volume;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.runtime.Owners;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.time.Clock;
 import java.util.List;
 import java.util.Map;
@@ -289,8 +290,8 @@ class AdoptionIT extends ApiServerFixture {
     pass();
     assertThat(config()).containsKey(AuthAtStart.VARIABLE);
     assertThat(config().get(PodConfig.FILE)).contains("initial-cluster-state: 'new'");
-    assertThat(pod().getMetadata().getLabels()).containsEntry(Names.SERVING, "false");
-    String running = pod().getMetadata().getAnnotations().get(Names.CONFIG_HASH);
+    assertThat(pod().getMetadata().getLabels()).containsEntry(ClusterKeys.SERVING.name(), "false");
+    String running = pod().getMetadata().getAnnotations().get(ClusterKeys.CONFIG_HASH.name());
 
     status("clusterID: c1\nmemory: {rootSecret: kv-root}\n");
     pass();
@@ -300,7 +301,8 @@ class AdoptionIT extends ApiServerFixture {
     assertThat(recognised(running, Set.of()).configHash())
         .as("the member needs no reload")
         .isEqualTo(runtime.surroundings().facts().configHash());
-    assertThat(stored().getMetadata().getAnnotations()).containsEntry(Names.CLUSTER_ID, "c1");
+    assertThat(stored().getMetadata().getAnnotations())
+        .containsEntry(ClusterKeys.CLUSTER_ID.name(), "c1");
   }
 
   @Test

@@ -21,11 +21,11 @@ import io.kvorum.operator.crd.KvorumMemberSpec.JoinMode;
 import io.kvorum.operator.crd.KvorumMemberStatus;
 import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.desired.Defaults;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import io.kvorum.operator.plan.Action;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -194,8 +194,8 @@ abstract class ApiServerFixture {
     Map<String, String> versions = new HashMap<>();
     Stream.of(
             client.services().inNamespace(namespace).list().getItems(),
-            client.configMaps().inNamespace(namespace).withLabel(Names.CLUSTER).list().getItems(),
-            client.secrets().inNamespace(namespace).withLabel(Names.CLUSTER).list().getItems(),
+            client.configMaps().inNamespace(namespace).withLabel(ClusterKeys.CLUSTER.name()).list().getItems(),
+            client.secrets().inNamespace(namespace).withLabel(ClusterKeys.CLUSTER.name()).list().getItems(),
             client.pods().inNamespace(namespace).list().getItems(),
             client.resources(KvorumMember.class).inNamespace(namespace).list().getItems(),
             client.resources(KvorumCluster.class).inNamespace(namespace).list().getItems())

@@ -15,7 +15,6 @@ import io.kvorum.operator.BackupReconciler;
 import io.kvorum.operator.Informers;
 import io.kvorum.operator.ReducedObjects;
 import io.kvorum.operator.backup.DeltaIndex;
-import io.kvorum.operator.backup.JobScope;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec;
@@ -25,6 +24,7 @@ import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.desired.BackupJob.Kind;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.util.HashMap;
@@ -67,7 +67,10 @@ final class BackupReductionIT extends ApiServerFixture {
             .withName(name)
             .withNamespace(namespace)
             .withFinalizers(Api.FINALIZER)
-            .withLabels(full ? Map.of(Names.SCHEDULE, "nightly") : Map.of(Names.CONTINUOUS, "true"))
+            .withLabels(
+                full
+                    ? Map.of(BackupKeys.SCHEDULE.name(), "nightly")
+                    : Map.of(BackupKeys.CONTINUOUS.name(), "true"))
             .build());
     backup.setSpec(
         new KvorumBackupSpec(
@@ -142,7 +145,8 @@ final class BackupReductionIT extends ApiServerFixture {
   @Test
   void aRecordedDeltaCanBeRestoredAndVerifiedByItsName() {
     assertThat(cache.backups(namespace))
-        .noneMatch(one -> one.getMetadata().getAnnotations().containsKey(DeltaIndex.ANNOTATION));
+        .noneMatch(
+            one -> one.getMetadata().getAnnotations().containsKey(BackupKeys.DELTA_INDEX.name()));
     client
         .resource(
             """
@@ -167,7 +171,8 @@ final class BackupReductionIT extends ApiServerFixture {
 
     client.resource(read(FULL)).delete();
     await(() -> read(FULL).known().message().contains("waits for KvorumCluster copy"));
-    assertThat(read(FULL).getMetadata().getAnnotations()).containsKey(DeltaIndex.ANNOTATION);
+    assertThat(read(FULL).getMetadata().getAnnotations())
+        .containsKey(BackupKeys.DELTA_INDEX.name());
   }
 
   @Test
@@ -191,6 +196,7 @@ final class BackupReductionIT extends ApiServerFixture {
             Optional.ofNullable(read(delta(6)))
                 .filter(one -> one.hasFinalizer(Api.FINALIZER))
                 .isEmpty());
-    assertThat(read(FULL).getMetadata().getAnnotations()).containsKey(JobScope.KEEP_DEPENDENTS);
+    assertThat(read(FULL).getMetadata().getAnnotations())
+        .containsKey(BackupKeys.KEEP_DEPENDENTS.name());
   }
 }

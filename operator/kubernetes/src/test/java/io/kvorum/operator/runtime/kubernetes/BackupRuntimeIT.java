@@ -20,7 +20,6 @@ import io.kvorum.operator.backup.BackupPlan;
 import io.kvorum.operator.backup.BackupPlanner;
 import io.kvorum.operator.backup.JobResult;
 import io.kvorum.operator.backup.JobState;
-import io.kvorum.operator.backup.StoredStatus;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.BackupSpec;
 import io.kvorum.operator.crd.KvorumBackup;
@@ -31,6 +30,7 @@ import io.kvorum.operator.desired.BackupJob;
 import io.kvorum.operator.desired.BackupStorage;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.security.SecureRandom;
@@ -42,10 +42,9 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Backups on a real API server whose Job controller runs, without nodes: the test plays the kubelet. */
 class BackupRuntimeIT extends ApiServerFixture {
@@ -188,7 +187,7 @@ class BackupRuntimeIT extends ApiServerFixture {
   void anOrphanDeletionIsStillSeenAfterTheGarbageCollectorHasFinished(DeletionPropagation cascade) {
     KvorumBackupStatus completed = Serialization.unmarshal("phase: Completed\nartefact: {id: i}\n", KvorumBackupStatus.class);
     backups.remember(read(), completed);
-    assertThat(read().getMetadata().getAnnotations()).containsKey(StoredStatus.ANNOTATION);
+    assertThat(read().getMetadata().getAnnotations()).containsKey(BackupKeys.STORED_STATUS.name());
     awaitGarbageCollector();
 
     client.resource(read()).withPropagationPolicy(cascade).delete();
@@ -260,7 +259,7 @@ class BackupRuntimeIT extends ApiServerFixture {
     Job made = client.batch().v1().jobs().inNamespace(namespace).withName(create.name()).get();
     Job template = made.edit().editSpec().withSelector(null).withSuspend(true).editTemplate().withMetadata(null).endTemplate().endSpec().build();
     UntrustedInputsIT.lookAlike(template, Map.of());
-    UntrustedInputsIT.lookAlike(template, Map.of(Names.BACKUP_JOB, "garbled"));
+    UntrustedInputsIT.lookAlike(template, Map.of(BackupKeys.BACKUP_JOB.name(), "garbled"));
     Pod pod = UntrustedInputsIT.lookAlike(podOf(create.name()).edit().editMetadata().withOwnerReferences().withLabels(Map.of()).endMetadata().build(),
         Map.of("batch.kubernetes.io/job-name", create.name()));
     report(pod, Serialization.unmarshal(

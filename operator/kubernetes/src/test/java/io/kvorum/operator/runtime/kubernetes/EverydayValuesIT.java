@@ -9,7 +9,7 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterStatusBuilder;
 import io.kvorum.operator.crd.KvorumResource;
 import io.kvorum.operator.desired.InitialBootstrap;
-import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import org.junit.jupiter.api.Test;
 
 /** The API server accepts the values that people type. */
@@ -54,7 +54,7 @@ class EverydayValuesIT extends ApiServerFixture {
     patch(recovery);
     KvorumCluster added = writeClusterId();
     assertThat(InitialBootstrap.of(added)).isEmpty();
-    assertThat(added.getMetadata().getAnnotations().get(Names.BOOTSTRAP_HASH))
+    assertThat(added.getMetadata().getAnnotations().get(ClusterKeys.BOOTSTRAP_HASH.name()))
         .as("a cluster that is created from this manifest adopts the PVCs")
         .isNotEqualTo("none");
     assertThat(runtime.surroundings().facts().templateHash()).isEqualTo(hash);

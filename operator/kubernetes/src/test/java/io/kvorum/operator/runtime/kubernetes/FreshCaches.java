@@ -10,8 +10,8 @@ import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.observe.CredentialsReport;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,7 +36,7 @@ class FreshCaches implements Caches {
 
   @Override
   public Optional<List<Secret>> secrets(String namespace, String cluster) {
-    return Optional.of(ReducedCopies.of(client.secrets().inNamespace(namespace).withLabel(Names.CLUSTER, cluster).list().getItems()));
+    return Optional.of(ReducedCopies.of(client.secrets().inNamespace(namespace).withLabel(ClusterKeys.CLUSTER.name(), cluster).list().getItems()));
   }
 
   @Override
@@ -46,17 +46,17 @@ class FreshCaches implements Caches {
 
   @Override
   public List<Pod> pods(String namespace, String cluster) {
-    return ReducedCopies.of(client.pods().inNamespace(namespace).withLabel(Names.CLUSTER, cluster).list().getItems());
+    return ReducedCopies.of(client.pods().inNamespace(namespace).withLabel(ClusterKeys.CLUSTER.name(), cluster).list().getItems());
   }
 
   @Override
   public List<Pod> pods() {
-    return ReducedCopies.of(client.pods().inAnyNamespace().withLabel(Names.CLUSTER).list().getItems());
+    return ReducedCopies.of(client.pods().inAnyNamespace().withLabel(ClusterKeys.CLUSTER.name()).list().getItems());
   }
 
   @Override
   public List<PersistentVolumeClaim> claims(String namespace, String cluster) {
-    return ReducedCopies.of(client.persistentVolumeClaims().inNamespace(namespace).withLabel(Names.CLUSTER, cluster).list().getItems());
+    return ReducedCopies.of(client.persistentVolumeClaims().inNamespace(namespace).withLabel(ClusterKeys.CLUSTER.name(), cluster).list().getItems());
   }
 
   @Override

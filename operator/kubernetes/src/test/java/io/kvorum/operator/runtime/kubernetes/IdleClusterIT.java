@@ -24,6 +24,7 @@ import io.kvorum.operator.observe.StoreState.ListedMember;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import io.kvorum.operator.observe.StoreState.MemberList;
 import io.kvorum.operator.plan.rung.Planner;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.status.StatusWriter;
 import io.kvorum.operator.store.StoreAdmin;
 import java.lang.reflect.Proxy;
@@ -266,7 +267,7 @@ class IdleClusterIT extends ApiServerFixture {
             .filter(secret -> secret.getData().containsKey(Secrets.CERTIFICATE))
             .map(secret -> fingerprint(secret.getMetadata().getName()))
             .collect(Collectors.toSet());
-    String config = pod.getMetadata().getAnnotations().get(Names.CONFIG_HASH);
+    String config = pod.getMetadata().getAnnotations().get(ClusterKeys.CONFIG_HASH.name());
     MemberAnswer answer =
         new MemberAnswer(
             MEMBER,

@@ -41,6 +41,7 @@ import io.kvorum.operator.dns.ClusterDns;
 import io.kvorum.operator.inject.Injection;
 import io.kvorum.operator.inject.MeshInjector;
 import io.kvorum.operator.inject.Outcome.Operation;
+import io.kvorum.operator.shared.keys.UserKeys;
 import io.kvorum.operator.webhook.Admission;
 import io.kvorum.operator.webhook.RefusalEvents;
 import io.kvorum.operator.webhook.ServingKeeper;
@@ -419,7 +420,7 @@ class InjectionIT extends ApiServerFixture {
     Pod first = ready(awaitPod("first", Injection::present));
     // The reconciler of workloads does not run here.
     Secret secret = AgentSecret.of(new Workload(namespace, "web"), new ClusterRef(namespace, "kv"), new AgentSecret.Content("", "", Optional.empty()));
-    secret.getMetadata().getAnnotations().put(ServedTemplates.ANNOTATION, ServedTemplates.wanted(secret, List.of(first)));
+    secret.getMetadata().getAnnotations().put(UserKeys.SERVED_TEMPLATES.name(), ServedTemplates.wanted(secret, List.of(first)));
     client.resource(secret).create();
     deploy.accept("second", 1);
     ready(awaitPod("second", Injection::present));

@@ -32,6 +32,7 @@ import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.Observation.Certificates.Phase;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.plan.Action;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.net.HttpURLConnection;
 import java.time.Clock;
 import java.util.HashSet;
@@ -74,8 +75,8 @@ class KubernetesRuntimeIT extends ApiServerFixture {
     pass();
 
     assertThat(client.services().inNamespace(namespace).withName("kv-client").get().getSpec().getSelector())
-        .containsEntry(Names.CLUSTER, "kv")
-        .containsEntry(Names.SERVING, "true");
+        .containsEntry(ClusterKeys.CLUSTER.name(), "kv")
+        .containsEntry(ClusterKeys.SERVING.name(), "true");
   }
 
   @Test
@@ -125,12 +126,12 @@ class KubernetesRuntimeIT extends ApiServerFixture {
     pass();
     start();
     pass();
-    String before = pod().getMetadata().getAnnotations().get(Names.CERTIFICATES_HASH);
+    String before = pod().getMetadata().getAnnotations().get(ClusterKeys.CERTIFICATES_HASH.name());
     runtime.rotateCertificates(Phase.TRUST_BOTH);
     pass();
 
     assertThat(before).isNotEmpty();
-    assertThat(pod().getMetadata().getAnnotations().get(Names.CERTIFICATES_HASH)).isNotEqualTo(before);
+    assertThat(pod().getMetadata().getAnnotations().get(ClusterKeys.CERTIFICATES_HASH.name())).isNotEqualTo(before);
   }
 
   @Test
@@ -188,16 +189,16 @@ class KubernetesRuntimeIT extends ApiServerFixture {
     apply("auth: {enabled: false}");
     pass();
     start();
-    assertThat(pod().getMetadata().getLabels()).containsEntry(Names.ROLE, Names.LEARNER);
+    assertThat(pod().getMetadata().getLabels()).containsEntry(ClusterKeys.ROLE.name(), Names.LEARNER);
     role(MEMBER, "Voter");
     pass();
-    assertThat(pod().getMetadata().getLabels()).containsEntry(Names.ROLE, Names.VOTER).containsEntry(Names.SERVING, "true");
+    assertThat(pod().getMetadata().getLabels()).containsEntry(ClusterKeys.ROLE.name(), Names.VOTER).containsEntry(ClusterKeys.SERVING.name(), "true");
 
     runtime.surroundings();
     runtime.serveClients(MEMBER, false);
-    assertThat(pod().getMetadata().getLabels()).containsEntry(Names.SERVING, "false");
+    assertThat(pod().getMetadata().getLabels()).containsEntry(ClusterKeys.SERVING.name(), "false");
     pass();
-    assertThat(pod().getMetadata().getLabels()).as("a pass leaves it so").containsEntry(Names.SERVING, "false");
+    assertThat(pod().getMetadata().getLabels()).as("a pass leaves it so").containsEntry(ClusterKeys.SERVING.name(), "false");
   }
 
   @Test
@@ -206,7 +207,7 @@ class KubernetesRuntimeIT extends ApiServerFixture {
     start();
     pass();
     String template = runtime.surroundings().facts().templateHash();
-    String before = pod().getMetadata().getAnnotations().get(Names.CONFIG_HASH);
+    String before = pod().getMetadata().getAnnotations().get(ClusterKeys.CONFIG_HASH.name());
 
     apply("auth: {enabled: true}, config: {log-level: debug}");
     pass();
@@ -214,7 +215,7 @@ class KubernetesRuntimeIT extends ApiServerFixture {
     assertThat(client.configMaps().inNamespace(namespace).withName("kv-0-config").get().getData().get("kvorum.yaml")).contains("log-level: 'debug'");
     Observation.Facts facts = runtime.surroundings().facts();
     assertThat(facts.templateHash()).isEqualTo(template);
-    String after = pod().getMetadata().getAnnotations().get(Names.CONFIG_HASH);
+    String after = pod().getMetadata().getAnnotations().get(ClusterKeys.CONFIG_HASH.name());
     assertThat(after).isNotEqualTo(before);
     assertThat(recognised(after, Set.of()).configHash()).isEqualTo(facts.configHash());
     assertThat(recognised(before, Set.of()).configHash()).isNotEqualTo(facts.configHash());
@@ -284,7 +285,7 @@ class KubernetesRuntimeIT extends ApiServerFixture {
     assertThat(client.persistentVolumeClaims().inNamespace(namespace).list().getItems())
         .filteredOn(claim -> claim.getMetadata().getDeletionTimestamp() == null)
         .singleElement()
-        .satisfies(claim -> assertThat(claim.getMetadata().getLabels()).containsEntry(Names.FORMER_MEMBER, "ab12"));
+        .satisfies(claim -> assertThat(claim.getMetadata().getLabels()).containsEntry(ClusterKeys.FORMER_MEMBER_ID.name(), "ab12"));
     assertThat(runtime.surroundings().claims())
         .filteredOn(claim -> !claim.terminating())
         .singleElement()
@@ -304,7 +305,7 @@ class KubernetesRuntimeIT extends ApiServerFixture {
     await(() -> client.secrets().inNamespace(namespace).list().getItems().isEmpty());
     assertThat(client.persistentVolumeClaims().inNamespace(namespace).list().getItems()).as("whenDeleted: Retain, but for one that never joined")
         .filteredOn(claim -> claim.getMetadata().getDeletionTimestamp() == null).singleElement()
-        .satisfies(claim -> assertThat(claim.getMetadata().getAnnotations()).containsEntry(Names.STOPPED_LAST, "true"));
+        .satisfies(claim -> assertThat(claim.getMetadata().getAnnotations()).containsEntry(ClusterKeys.STOPPED_LAST.name(), "true"));
     assertThatThrownBy(() -> runtime.surroundings()).isInstanceOf(KubernetesRuntime.GoneException.class);
   }
 
@@ -419,7 +420,7 @@ class KubernetesRuntimeIT extends ApiServerFixture {
     runtime = runtime("kv", "other/kvorum");
     Observation.Facts facts = runtime.surroundings().facts();
     assertThat(facts.turn()).contains(namespace + "/first is the first to run other/kvorum:0.1.0");
-    assertThat(facts.templateHash()).as("nothing to restart").isEqualTo(serving.getMetadata().getAnnotations().get(Names.TEMPLATE_HASH));
+    assertThat(facts.templateHash()).as("nothing to restart").isEqualTo(serving.getMetadata().getAnnotations().get(ClusterKeys.TEMPLATE_HASH.name()));
 
     runtime.deletePod(MEMBER, serving.getMetadata().getUid());
     await(() -> pod() == null);
@@ -432,7 +433,7 @@ class KubernetesRuntimeIT extends ApiServerFixture {
     pass();
     start();
     client.persistentVolumeClaims().inNamespace(namespace).withName(member().getSpec().volumeClaimName()).edit(claim -> {
-      claim.getMetadata().getLabels().remove(Names.CLUSTER);
+      claim.getMetadata().getLabels().remove(ClusterKeys.CLUSTER.name());
       return claim;
     });
     assertThat(runtime.surroundings().claims()).singleElement().satisfies(claim -> assertThat(claim.member()).isEqualTo(MEMBER));
@@ -467,7 +468,7 @@ class KubernetesRuntimeIT extends ApiServerFixture {
     assertThat(runtime.surroundings().claims()).filteredOn(claim -> claim.member().equals(MEMBER)).singleElement()
         .satisfies(claim -> assertThat(claim.copied()).as("the recovery goes on").isTrue());
     assertThat(client.persistentVolumeClaims().inNamespace(namespace).withName(original.getMetadata().getName()).get().getMetadata().getAnnotations())
-        .hasEntrySatisfying(ClaimCopies.NO_COPY, why -> assertThat(why).contains("does not support clone"));
+        .hasEntrySatisfying(ClusterKeys.NO_COPY.name(), why -> assertThat(why).contains("does not support clone"));
   }
 
   @Test
@@ -502,7 +503,7 @@ class KubernetesRuntimeIT extends ApiServerFixture {
     pass();
     start();
     Pod ordinary = pod();
-    assertThat(ordinary.getMetadata().getLabels()).containsEntry(Names.SERVING, "true");
+    assertThat(ordinary.getMetadata().getLabels()).containsEntry(ClusterKeys.SERVING.name(), "true");
     assertThat(ordinary.getSpec().getTopologySpreadConstraints()).anyMatch(one -> one.getWhenUnsatisfiable().equals("DoNotSchedule"));
     runtime.deletePod(MEMBER, ordinary.getMetadata().getUid());
     await(() -> pod() == null);
@@ -511,7 +512,7 @@ class KubernetesRuntimeIT extends ApiServerFixture {
         .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"status\": {\"currentAction\": {\"type\": \"RestoreInPlace\", \"member\": \"" + MEMBER + "\", \"step\": \"Start\"}}}");
     runtime = runtime();
     start();
-    assertThat(pod().getMetadata().getLabels()).containsEntry(Names.SERVING, "false");
+    assertThat(pod().getMetadata().getLabels()).containsEntry(ClusterKeys.SERVING.name(), "false");
     assertThat(pod().getSpec().getTopologySpreadConstraints()).noneMatch(one -> one.getWhenUnsatisfiable().equals("DoNotSchedule"));
   }
 }

@@ -24,6 +24,7 @@ import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Storage;
 import io.kvorum.operator.engine.ClusterEngine;
 import io.kvorum.operator.plan.rung.Planner;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.status.StatusWriter;
 import io.kvorum.operator.store.GrpcStoreAdmin;
 import java.time.Clock;
@@ -311,7 +312,8 @@ class RefusalsIT extends ApiServerFixture {
 
     assertThat(client.resource(theirs).get().isMarkedForDeletion()).isFalse();
     assertThat(client.resource(original).get().getMetadata().getAnnotations())
-        .hasEntrySatisfying(ClaimCopies.NO_COPY, why -> assertThat(why).contains("exists already"));
+        .hasEntrySatisfying(
+            ClusterKeys.NO_COPY.name(), why -> assertThat(why).contains("exists already"));
   }
 
   @Test

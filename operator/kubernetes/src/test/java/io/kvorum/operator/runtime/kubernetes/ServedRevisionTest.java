@@ -18,6 +18,7 @@ import io.kvorum.operator.desired.Revision;
 import io.kvorum.operator.desired.Revision.Effective;
 import io.kvorum.operator.desired.RevisionRecord;
 import io.kvorum.operator.runtime.Owners;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -62,7 +63,7 @@ class ServedRevisionTest {
 
   private KvorumCluster recorded(String spec) {
     KvorumCluster cluster = cluster(spec);
-    cluster.getMetadata().setAnnotations(Map.of(RevisionRecord.ANNOTATION, record.text()));
+    cluster.getMetadata().setAnnotations(Map.of(ClusterKeys.SERVED_REVISION.name(), record.text()));
     return cluster;
   }
 
@@ -110,7 +111,7 @@ class ServedRevisionTest {
             .notingPullSecrets(DEFAULTS)
             .withServed(Revision.of(typo, DEFAULTS))
             .notingPullSecrets(DEFAULTS);
-    typo.getMetadata().setAnnotations(Map.of(RevisionRecord.ANNOTATION, proven.text()));
+    typo.getMetadata().setAnnotations(Map.of(ClusterKeys.SERVED_REVISION.name(), proven.text()));
     assertThat(pullSecrets(RevisionRecord.forClients(typo, DEFAULTS)))
         .containsExactly("good", "typo");
     assertThat(pullSecrets(proven.effective("kv-4", next, DEFAULTS)))
@@ -138,7 +139,7 @@ class ServedRevisionTest {
 
       KvorumCluster lenient = cluster(GOOD);
       String served = RevisionRecord.first(strict, Revision.of(strict, DEFAULTS)).text();
-      lenient.getMetadata().setAnnotations(Map.of(RevisionRecord.ANNOTATION, served));
+      lenient.getMetadata().setAnnotations(Map.of(ClusterKeys.SERVED_REVISION.name(), served));
       assertThat(showsWanted(lenient, strict)).isTrue();
     }
   }
@@ -167,7 +168,7 @@ class ServedRevisionTest {
     copy.getMetadata().setUid("another");
     assertThat(KubernetesRevisions.stored(copy, List.of(member))).isEmpty();
     assertThat(KubernetesRevisions.stored(recorded(BAD), List.of(member))).isPresent();
-    member.getMetadata().setAnnotations(Map.of(RevisionRecord.ANNOTATION, record.text()));
+    member.getMetadata().setAnnotations(Map.of(ClusterKeys.SERVED_REVISION.name(), record.text()));
     assertThat(KubernetesRevisions.stored(copy, List.of(member)).orElseThrow().clusterUid())
         .isEqualTo("another");
   }
@@ -184,7 +185,7 @@ class ServedRevisionTest {
         "{\"served\":{\"image\":\"a:1\",\"spec\":{\"version\":\"0.5.0\",\"resources\":7}}}"
       })
   void aDamagedRecordCountsAsAbsent(String text) {
-    good.getMetadata().setAnnotations(Map.of(RevisionRecord.ANNOTATION, text));
+    good.getMetadata().setAnnotations(Map.of(ClusterKeys.SERVED_REVISION.name(), text));
     assertThat(RevisionRecord.read(good)).isEmpty();
   }
 
@@ -215,7 +216,7 @@ class ServedRevisionTest {
   @Test
   void withoutARecordAndAPodTheLastImageShowsWhatServed() {
     String image = "old/kvorum:0.4.0@sha256:12";
-    member.getMetadata().setAnnotations(Map.of(UnrecordedRevision.LAST_IMAGE, image));
+    member.getMetadata().setAnnotations(Map.of(ClusterKeys.LAST_IMAGE.name(), image));
     KvorumCluster bad = cluster("version: 0.4.9");
     Effective served =
         new UnrecordedRevision(bad, DEFAULTS, _ -> "")

@@ -13,6 +13,7 @@ import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.PodConfig;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.SpecCheck;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -96,7 +97,7 @@ class SpecChangesIT extends ApiServerFixture {
             object -> {
               assertThat(object.getMetadata().getLabels())
                   .doesNotContainKey("team")
-                  .containsKeys("other", Names.CLUSTER);
+                  .containsKeys("other", ClusterKeys.CLUSTER.name());
               assertThat(object.getMetadata().getAnnotations())
                   .doesNotContainKey("note")
                   .containsKey("other");
@@ -106,7 +107,9 @@ class SpecChangesIT extends ApiServerFixture {
   @Test
   void theTemplateCannotOverwriteTheOperatorsAnnotations() {
     start();
-    edit("podTemplate: {annotations: {%s: FORCE_NEW_CLUSTER}}".formatted(Names.START_MODE));
+    edit(
+        "podTemplate: {annotations: {%s: FORCE_NEW_CLUSTER}}"
+            .formatted(ClusterKeys.START_MODE.name()));
     pass();
     assertThat(options()).doesNotContain("force-new-cluster");
   }

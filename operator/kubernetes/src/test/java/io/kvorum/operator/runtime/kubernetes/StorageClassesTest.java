@@ -10,8 +10,8 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumMember;
 import io.kvorum.operator.desired.Examples;
 import io.kvorum.operator.desired.MemberPod;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Storage;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -82,6 +82,7 @@ class StorageClassesTest {
             constraint ->
                 assertThat(constraint.getLabelSelector().getMatchExpressions())
                     .containsExactly(
-                        new LabelSelectorRequirement(Names.MEMBER, "NotIn", List.of("kv-4"))));
+                        new LabelSelectorRequirement(
+                            ClusterKeys.MEMBER.name(), "NotIn", List.of("kv-4"))));
   }
 }

@@ -30,8 +30,10 @@ import io.kvorum.operator.inject.Injection;
 import io.kvorum.operator.inject.Outcome;
 import io.kvorum.operator.runtime.Owners;
 import io.kvorum.operator.runtime.RefusedException;
+import io.kvorum.operator.shared.keys.BackupKeys;
+import io.kvorum.operator.shared.keys.ClusterKeys;
+import io.kvorum.operator.shared.keys.UserKeys;
 import io.kvorum.operator.status.Refusal;
-import io.kvorum.operator.workload.AgentSecret;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -162,7 +164,7 @@ class StubApiServerTest {
     assertThat(Serialization.asJson(inject("first"))).contains("first:1.2.3");
 
     var record = RevisionRecord.first(cluster, Revision.of(cluster, new Defaults("first", "")));
-    cluster.getMetadata().setAnnotations(Map.of(RevisionRecord.ANNOTATION, record.text()));
+    cluster.getMetadata().setAnnotations(Map.of(ClusterKeys.SERVED_REVISION.name(), record.text()));
     assertThat(Serialization.asJson(inject("typo"))).contains("first:1.2.3").doesNotContain("typo");
   }
 
@@ -174,7 +176,8 @@ class StubApiServerTest {
 
     secret
         .getMetadata()
-        .setLabels(Map.of(AgentSecret.CLUSTER, "kv", AgentSecret.CLUSTER_NAMESPACE, "shop"));
+        .setLabels(
+            Map.of(UserKeys.AGENT_OF.name(), "kv", UserKeys.AGENT_OF_NAMESPACE.name(), "shop"));
     assertThat(inject("kvorum")).isInstanceOf(Outcome.Patched.class);
   }
 
@@ -247,7 +250,7 @@ class StubApiServerTest {
             .withName("b-backup-1")
             .withUid("j")
             .withNamespace("shop")
-            .addToLabels(Names.BACKUP_JOB, "backup")
+            .addToLabels(BackupKeys.BACKUP_JOB.name(), "backup")
             .withOwnerReferences(Owners.controlledBy(backup))
             .endMetadata()
             .build();

@@ -18,6 +18,7 @@ import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.rung.Planner;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.status.StatusWriter;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import java.io.IOException;
@@ -147,7 +148,7 @@ class UntrustedInputsIT extends ApiServerFixture {
     }
     copies.add(lookAlike(member(), Map.of()));
     copies.add(lookAlike(pod(), Map.of()));
-    Pod inspection = lookAlike(pod(), Map.of(Names.INSPECTION, "kv"));
+    Pod inspection = lookAlike(pod(), Map.of(ClusterKeys.INSPECTION.name(), "kv"));
     copies.add(inspection);
 
     reconcile();
@@ -216,7 +217,7 @@ class UntrustedInputsIT extends ApiServerFixture {
     copy.getMetadata().setAnnotations(signed.getMetadata().getAnnotations());
     assertThat(otherReplica.requester(client.resource(copy).create())).isEmpty();
 
-    annotate(signed, Map.of(KvorumOperation.REQUESTED_BY, "bob"));
+    annotate(signed, Map.of(ClusterKeys.REQUESTED_BY.name(), "bob"));
     assertThat(otherReplica.requester(read("signed"))).as("another person").isEmpty();
 
     client.resource(signed).delete();

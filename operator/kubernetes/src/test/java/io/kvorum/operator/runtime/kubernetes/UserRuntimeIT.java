@@ -13,7 +13,7 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumUser;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.observe.Observation.Certificates.Phase;
-import io.kvorum.operator.users.UserSecret;
+import io.kvorum.operator.shared.keys.UserKeys;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.kvorum.operator.workload.ModelUsers;
 import io.kvorum.operator.workload.Workload;
@@ -129,7 +129,7 @@ class UserRuntimeIT extends ApiServerFixture {
   private void reconcile() {
     caches.users = client.resources(KvorumUser.class).inNamespace(namespace).list().getItems();
     caches.secrets =
-        client.secrets().inNamespace(namespace).withLabel(UserSecret.USER).list().getItems();
+        client.secrets().inNamespace(namespace).withLabel(UserKeys.USER.name()).list().getItems();
     passFromOldCaches();
   }
 

@@ -27,6 +27,9 @@ import io.kvorum.operator.inject.InjectionContext;
 import io.kvorum.operator.observe.Observation.Certificates;
 import io.kvorum.operator.observe.Observation.Certificates.Phase;
 import io.kvorum.operator.runtime.Owners;
+import io.kvorum.operator.shared.keys.ClusterKeys;
+import io.kvorum.operator.shared.keys.InjectionKeys;
+import io.kvorum.operator.shared.keys.UserKeys;
 import io.kvorum.operator.workload.AgentSecret;
 import io.kvorum.operator.workload.Declaration;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
@@ -64,7 +67,7 @@ class WorkloadRuntimeIT extends ApiServerFixture {
     pass();
     client.resource(pod()).subresource("status").patch(PatchContext.of(PatchType.JSON_MERGE), "{\"status\": {\"podIP\": \"192.0.2.1\"}}");
     assertThat(pod().getStatus().getPodIP()).isEqualTo("192.0.2.1");
-    assertThat(pod().getMetadata().getLabels()).containsEntry(Names.ROLE, Names.VOTER);
+    assertThat(pod().getMetadata().getLabels()).containsEntry(ClusterKeys.ROLE.name(), Names.VOTER);
     workloads = restarted();
   }
 
@@ -105,7 +108,7 @@ class WorkloadRuntimeIT extends ApiServerFixture {
   private final class FreshWorkloads implements WorkloadCaches {
     @Override
     public List<Pod> agentPods() {
-      return podCacheLags ? List.of() : ReducedCopies.ofAgents(client.pods().inAnyNamespace().withLabel(Declaration.INJECT).list().getItems());
+      return podCacheLags ? List.of() : ReducedCopies.ofAgents(client.pods().inAnyNamespace().withLabel(InjectionKeys.INJECT.name()).list().getItems());
     }
 
     @Override
@@ -115,7 +118,7 @@ class WorkloadRuntimeIT extends ApiServerFixture {
 
     @Override
     public List<Secret> agentSecrets(ClusterRef cluster) {
-      return client.secrets().inAnyNamespace().withLabel(AgentSecret.CLUSTER, cluster.name()).withLabel(AgentSecret.CLUSTER_NAMESPACE, cluster.namespace()).list().getItems();
+      return client.secrets().inAnyNamespace().withLabel(UserKeys.AGENT_OF.name(), cluster.name()).withLabel(UserKeys.AGENT_OF_NAMESPACE.name(), cluster.namespace()).list().getItems();
     }
 
     @Override
@@ -171,7 +174,7 @@ class WorkloadRuntimeIT extends ApiServerFixture {
 
   @Test
   void aWorkloadHasItsSecretAndItsUserUntilItIsGone() {
-    pod(namespace, "web", Map.of(Declaration.PREFIXES, "web/", Declaration.REGISTER, "cart"));
+    pod(namespace, "web", Map.of(InjectionKeys.PREFIXES.name(), "web/", InjectionKeys.REGISTER.name(), "cart"));
     assertThat(look().problems()).isEmpty();
 
     assertThat(secret().getData()).containsOnlyKeys("ca.crt", "username", "password");
@@ -299,7 +302,7 @@ class WorkloadRuntimeIT extends ApiServerFixture {
             spec: {containers: [{name: app, image: none}]}
         """;
     client.resource(Serialization.unmarshal(deployment.formatted(namespace, ", kvorum.io/inject: kv"), Deployment.class)).create();
-    pod(namespace, "web", Map.of(Declaration.PREFIXES, "web/"));
+    pod(namespace, "web", Map.of(InjectionKeys.PREFIXES.name(), "web/"));
     look();
     delete("web");
     look();
@@ -318,7 +321,7 @@ class WorkloadRuntimeIT extends ApiServerFixture {
   void anotherNamespaceGetsWhatIsListedAndIsToldOnceWhatIsNot() {
     String far = namespace + "-far";
     client.resource(new NamespaceBuilder().withNewMetadata().withName(far).endMetadata().build()).create();
-    pod(far, "web", Map.of(Declaration.INJECT_NAMESPACE, namespace, Declaration.PREFIXES, "far/"));
+    pod(far, "web", Map.of(InjectionKeys.INJECT_NAMESPACE.name(), namespace, InjectionKeys.PREFIXES.name(), "far/"));
     look();
     assertThat(look().problems()).as("told there, and not to the cluster").isEmpty();
     assertThat(client.secrets().inNamespace(far).withName(SECRET).get()).isNull();
@@ -380,7 +383,7 @@ class WorkloadRuntimeIT extends ApiServerFixture {
     client.resource(saved).delete();
     client.resource(saved).create();
 
-    Secret withoutCluster = new SecretBuilder(secret()).editMetadata().addToLabels(AgentSecret.CLUSTER, "not-restored-yet").endMetadata().build();
+    Secret withoutCluster = new SecretBuilder(secret()).editMetadata().addToLabels(UserKeys.AGENT_OF.name(), "not-restored-yet").endMetadata().build();
     new OrphanedSecrets(client, Clock.systemUTC()).deleteIfOver(withoutCluster);
     look();
     assertThat(users.passwords).containsEntry(user(), password);
@@ -396,7 +399,7 @@ class WorkloadRuntimeIT extends ApiServerFixture {
 
   @Test
   void aRefusedPodGetsOneEventAlsoFromAnOperatorThatHasForgottenIt() {
-    pod(namespace, "web", Map.of(Declaration.REGISTER, "Not_A_Label"));
+    pod(namespace, "web", Map.of(InjectionKeys.REGISTER.name(), "Not_A_Label"));
     look();
     workloads = restarted();
     look();
@@ -569,7 +572,7 @@ class WorkloadRuntimeIT extends ApiServerFixture {
     look();
     apply("auth: {enabled: true}, paused: true");
     delete("wider");
-    pod(namespace, "wider", Map.of(Declaration.PREFIXES, "more/"));
+    pod(namespace, "wider", Map.of(InjectionKeys.PREFIXES.name(), "more/"));
     pod(namespace, "web", Map.of());
     workloads = restarted();
 

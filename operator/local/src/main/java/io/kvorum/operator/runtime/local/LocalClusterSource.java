@@ -9,6 +9,7 @@ import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.event.PlannedEvent;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.store.StoreAccess;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
 import io.kvorum.operator.workload.Declaration.ClusterRef;
@@ -89,7 +90,7 @@ final class LocalClusterSource implements ClusterSource {
 
   @Override
   public void create(ClusterRef cluster, KvorumOperation operation, Caller caller) {
-    operation.getMetadata().setAnnotations(Map.of(KvorumOperation.REQUESTED_BY, caller.name()));
+    operation.getMetadata().setAnnotations(Map.of(ClusterKeys.REQUESTED_BY.name(), caller.name()));
     operation.getMetadata().setCreationTimestamp(Api.time(clock.instant()));
     try {
       folder.ask(operation);

@@ -18,6 +18,7 @@ import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.runtime.CertificateKeeper;
 import io.kvorum.operator.runtime.ClusterRuntime;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.store.StoreAccess;
 import io.kvorum.operator.store.StoreAdmin;
 import java.io.IOException;
@@ -264,7 +265,7 @@ public final class LocalRuntime implements ClusterRuntime {
   /** Only the user who runs the cluster can write its operations. */
   @Override
   public String requester(KvorumOperation operation) {
-    return Optional.ofNullable(operation.getMetadata().getAnnotations()).map(all -> all.get(KvorumOperation.REQUESTED_BY)).orElse("");
+    return ClusterKeys.REQUESTED_BY.text(operation);
   }
 
   @Override
