@@ -24,24 +24,21 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** What wakes the reconcilers of backups and schedules, and the caches behind it. Jobs are watched by their label, so that nobody else's are kept. */
-public final class BackupInformers implements BackupCaches {
-  static final String BY_NAMESPACE = "by-namespace";
+public final class BackupInformers implements BackupCaches, Informers.Backups {
   private static final int SYNC_MINUTES = 10;
 
-  /** Wakes a cluster for the events of its backups. */
-  final SimpleInboundEventSource<KvorumCluster> clusterEvents = new SimpleInboundEventSource<>("backups");
+  private final SimpleInboundEventSource<KvorumCluster> clusterEvents = new SimpleInboundEventSource<>("backups");
 
   private final SimpleInboundEventSource<KvorumBackupSchedule> scheduleEvents = new SimpleInboundEventSource<>("backups");
   private final CompletableFuture<Void> synced = new CompletableFuture<>();
 
   private final BackupEvents backupEvents = new BackupEvents();
 
-  private final Function<ResourceID, Optional<KvorumCluster>> clusters;
+  private volatile IndexerResourceCache<KvorumCluster> clusters;
   private volatile IndexerResourceCache<KvorumBackup> backups;
   private volatile IndexerResourceCache<KvorumBackupSchedule> schedules;
   private volatile InformerEventSource<Job, KvorumBackup> jobs;
@@ -61,10 +58,6 @@ public final class BackupInformers implements BackupCaches {
         getEventHandler().handleEvent(new ResourceEvent(ResourceAction.UPDATED, ResourceID.fromResource(backup), backup));
       }
     }
-  }
-
-  BackupInformers(Function<ResourceID, Optional<KvorumCluster>> clusters) {
-    this.clusters = clusters;
   }
 
   /** Makes the informer of the backups' reconciler serve all others, and gives settled backups neither a first pass nor a timer. */
@@ -92,20 +85,26 @@ public final class BackupInformers implements BackupCaches {
     return new ResourceID(backup.getSpec().clusterRef(), backup.getMetadata().getNamespace());
   }
 
-  /** Wakes the backups whose status does not fit the cluster's spec. */
-  void follow(KvorumCluster cluster) {
+  @Override
+  public EventSource<?, KvorumCluster> clusterEvents(IndexerResourceCache<KvorumCluster> cache) {
+    clusters = cache;
+    return clusterEvents;
+  }
+
+  @Override
+  public void follow(KvorumCluster cluster) {
     List<KvorumBackup> own = backups(cluster.getMetadata().getNamespace()).stream().filter(one -> clusterOf(one).isSameResource(cluster)).toList();
     BackupPlanner.outdated(own, cluster.hasExtendedStatus()).forEach(backupEvents::wake);
   }
 
   @Override
   public Optional<KvorumCluster> cluster(String namespace, String name) {
-    return clusterEvents.isRunning() ? clusters.apply(new ResourceID(name, namespace)) : Optional.empty();
+    return clusterEvents.isRunning() ? clusters.get(new ResourceID(name, namespace)) : Optional.empty();
   }
 
   List<EventSource<?, KvorumBackup>> ofBackups(EventSourceContext<KvorumBackup> context) {
     backups = context.getPrimaryCache();
-    backups.addIndexer(BY_NAMESPACE, backup -> List.of(backup.getMetadata().getNamespace()));
+    backups.addIndexer(Informers.BY_NAMESPACE, backup -> List.of(backup.getMetadata().getNamespace()));
     jobs =
         new InformerEventSource<>(
             Informers.paged(Job.class, KvorumBackup.class)
@@ -143,7 +142,7 @@ public final class BackupInformers implements BackupCaches {
   public List<KvorumBackup> backups(String namespace) {
     // Without leader election, the SDK starts each reconciler as soon as its own caches are filled.
     synced.copy().orTimeout(SYNC_MINUTES, TimeUnit.MINUTES).join();
-    return backups.byIndex(BY_NAMESPACE, namespace);
+    return backups.byIndex(Informers.BY_NAMESPACE, namespace);
   }
 
   @Override

@@ -20,7 +20,7 @@ import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.observe.Unsupported;
 import io.kvorum.operator.runtime.RefusedException;
 import io.kvorum.operator.runtime.kubernetes.BackupRuntime;
-import java.net.HttpURLConnection;
+import io.kvorum.operator.runtime.kubernetes.Writes;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -31,7 +31,6 @@ import java.util.logging.Logger;
 // A verification is asked for by an annotation, which makes no new generation.
 @ControllerConfiguration(name = "kvorumbackup", finalizerName = Api.FINALIZER, generationAwareEventProcessing = false)
 public final class BackupReconciler implements Reconciler<KvorumBackup>, Cleaner<KvorumBackup> {
-  static final Duration AFTER_CONFLICT = Duration.ofMillis(500);
   static final Duration AFTER_REFUSAL = Duration.ofSeconds(15);
   private static final Logger LOG = Logger.getLogger(BackupReconciler.class.getName());
 
@@ -88,16 +87,11 @@ public final class BackupReconciler implements Reconciler<KvorumBackup>, Cleaner
       runtime.publishOnce(e.refusal().event(), backup);
       return new Outcome(false, AFTER_REFUSAL);
     } catch (KubernetesClientException e) {
-      if (!lost(e)) {
+      if (!Writes.lost(e)) {
         throw e;
       }
       LOG.log(Level.FINE, "{0}: changed or deleted by someone else in the meantime, trying again: {1}", new Object[] {backup.getMetadata().getName(), e.getMessage()});
-      return new Outcome(false, AFTER_CONFLICT);
+      return new Outcome(false, Writes.AFTER_CONFLICT);
     }
-  }
-
-  /** A race that the next pass finds decided. */
-  static boolean lost(KubernetesClientException e) {
-    return e.getCode() == HttpURLConnection.HTTP_CONFLICT || e.getCode() == HttpURLConnection.HTTP_NOT_FOUND;
   }
 }

@@ -1,7 +1,9 @@
 package io.kvorum.operator;
 
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.util.StdConverter;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.kvorum.operator.backup.StoredStatus;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus;
@@ -18,11 +20,19 @@ import java.util.Optional;
  * Shrinks each finished KvorumBackup while it is parsed. The status stays whole, because it is
  * written back. The annotations do not, so only a patch may change them.
  */
-final class CachedBackups extends StdConverter<KvorumBackup, KvorumBackup> {
+public final class CachedBackups extends StdConverter<KvorumBackup, KvorumBackup> {
   private final SharedParts parts = new SharedParts(_ -> {});
 
   /** Each new resource computes the names of its kind again, but a copy shares them. */
   private final KvorumBackup blank = new KvorumBackup();
+
+  @JsonDeserialize(converter = CachedBackups.class)
+  private interface Shrunk {}
+
+  /** Returns the serialization for the informers of the reconcilers' own kinds. */
+  public static KubernetesSerialization serialization() {
+    return ReducedObjects.ofReconciledObjects(Shrunk.class);
+  }
 
   @Override
   public KvorumBackup convert(KvorumBackup backup) {

@@ -16,6 +16,7 @@ import io.kvorum.operator.engine.ClusterEngine;
 import io.kvorum.operator.metrics.ClusterMetrics;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime;
+import io.kvorum.operator.runtime.kubernetes.RolloutCoordinator;
 import io.kvorum.operator.store.GrpcStoreAdmin;
 import java.net.HttpURLConnection;
 import java.time.Duration;
@@ -86,7 +87,7 @@ public final class ClusterReconciler implements Reconciler<KvorumCluster>, Clean
     } catch (KubernetesRuntime.GoneException e) {
       forget(id);
       return AFTER_CONFLICT;
-    } catch (KubernetesRuntime.RolloutLimitException e) {
+    } catch (RolloutCoordinator.RolloutLimitException e) {
       LOG.log(Level.FINE, "{0}", e.getMessage());
       return AFTER_CONFLICT;
     } catch (KubernetesClientException e) {

@@ -14,11 +14,13 @@ import java.util.concurrent.ConcurrentHashMap;
  * twice more.
  */
 public final class Dependents {
-  final SimpleInboundEventSource<KvorumOperation> operations = new SimpleInboundEventSource<>();
-  final SimpleInboundEventSource<KvorumBackupSchedule> schedules = new SimpleInboundEventSource<>();
+  public final SimpleInboundEventSource<KvorumOperation> operations =
+      new SimpleInboundEventSource<>();
+  public final SimpleInboundEventSource<KvorumBackupSchedule> schedules =
+      new SimpleInboundEventSource<>();
   private final Map<ResourceID, String> specs = new ConcurrentHashMap<>();
 
-  void follow(KvorumCluster cluster, Informers caches) {
+  public void follow(KvorumCluster cluster, Informers caches) {
     String spec = cluster.getMetadata().getUid() + "/" + cluster.getMetadata().getGeneration();
     if (spec.equals(specs.put(ResourceID.fromResource(cluster), spec))) {
       return;
@@ -35,7 +37,7 @@ public final class Dependents {
         .forEach(schedules::propagateEvent);
   }
 
-  void forget(ResourceID cluster) {
+  public void forget(ResourceID cluster) {
     specs.remove(cluster);
   }
 }

@@ -26,7 +26,7 @@ import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.runtime.kubernetes.Caches;
 import io.kvorum.operator.shared.keys.ClusterKeys;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
+import io.kvorum.operator.desired.ClusterRef;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +45,9 @@ public final class Informers implements Caches {
   /** Of these, the operator needs to know only whether they have changed. */
   static final List<Class<? extends HasMetadata>> APPLIED = List.of(Service.class, PodDisruptionBudget.class, ConfigMap.class, NetworkPolicy.class);
 
-  static final String BY_CLUSTER = "cluster";
+  public static final String BY_NAMESPACE = "by-namespace";
+
+  public static final String BY_CLUSTER = "cluster";
   private static final String BY_NODE = "node";
 
   private final KubernetesClient reducing;
@@ -56,31 +58,43 @@ public final class Informers implements Caches {
   private volatile InformerEventSource<Pod, KvorumCluster> pods;
   private volatile InformerEventSource<PersistentVolumeClaim, KvorumCluster> claims;
   private volatile InformerEventSource<KvorumOperation, KvorumCluster> operations;
-  private final BackupInformers backups = new BackupInformers(id -> clusters.get(id));
+  private final Backups backups;
   private volatile InformerEventSource<KvorumBackupSchedule, KvorumCluster> schedules;
   private volatile InformerEventSource<Node, KvorumCluster> nodes;
   private final Map<ResourceID, List<String>> workloadProblems = new ConcurrentHashMap<>();
   private final Map<ResourceID, CredentialsReport> credentials = new ConcurrentHashMap<>();
   private final Map<ResourceID, Long> usersReconciledIn = new ConcurrentHashMap<>();
 
-  /** Takes a client with the serialization of {@link ReducedObjects}. */
-  public Informers(KubernetesClient reducing) {
-    this.reducing = reducing;
+  /** The only cache of backups, which belongs to their reconciler. */
+  public interface Backups {
+    /** Returns the source that wakes a cluster for the events of its backups. */
+    EventSource<?, KvorumCluster> clusterEvents(IndexerResourceCache<KvorumCluster> clusters);
+
+    List<KvorumBackup> backups(String namespace);
+
+    /** Wakes the backups whose status does not fit the cluster's spec. */
+    void follow(KvorumCluster cluster);
   }
 
-  List<EventSource<?, KvorumCluster>> sources(EventSourceContext<KvorumCluster> context) {
+  /** Takes a client with the serialization of {@link ReducedObjects}. */
+  public Informers(KubernetesClient reducing, Backups backups) {
+    this.reducing = reducing;
+    this.backups = backups;
+  }
+
+  public List<EventSource<?, KvorumCluster>> sources(EventSourceContext<KvorumCluster> context) {
     clusters = context.getPrimaryCache();
     pods = labelled(reduced(Pod.class), context);
     pods.addIndexer(BY_NODE, pod -> List.of(Api.orEmpty(pod.getSpec().getNodeName())));
     claims = labelled(reduced(PersistentVolumeClaim.class), context);
     operations = about(KvorumOperation.class, operation -> operation.getSpec().clusterRef(), context);
     schedules = about(KvorumBackupSchedule.class, schedule -> schedule.getSpec().clusterRef(), context);
-    schedules.addIndexer(BackupInformers.BY_NAMESPACE, schedule -> List.of(schedule.getMetadata().getNamespace()));
+    schedules.addIndexer(BY_NAMESPACE, schedule -> List.of(schedule.getMetadata().getNamespace()));
     nodes =
         new InformerEventSource<>(
             reduced(Node.class).withSecondaryToPrimaryMapper(this::concerned).withOnUpdateFilter(Informers::matters).withWatchAllNamespaces().build(), context);
     List<EventSource<?, KvorumCluster>> sources =
-        new ArrayList<>(List.of(pods, claims, labelled(reduced(KvorumMember.class), context), operations, backups.clusterEvents, schedules, nodes));
+        new ArrayList<>(List.of(pods, claims, labelled(reduced(KvorumMember.class), context), operations, backups.clusterEvents(clusters), schedules, nodes));
     var watched = context.getControllerConfiguration().getInformerConfig();
     // Without a Service, clients cannot connect, and without its PodDisruptionBudget, a drain can break the quorum. So a deletion does not wait for a timer.
     APPLIED.stream()
@@ -94,19 +108,19 @@ public final class Informers implements Caches {
   }
 
   /** These wake the reconciler of users: a new CA must reach the Secrets of clients before the members show certificates of it. */
-  EventSource<Secret, KvorumCluster> secretSource(EventSourceContext<KvorumCluster> context) {
+  public EventSource<Secret, KvorumCluster> secretSource(EventSourceContext<KvorumCluster> context) {
     var shared = reduced(Secret.class).withName("cluster-secrets").withGenericFilter(secret -> !ClusterKeys.MEMBER.isOn(secret));
     secrets = Optional.of(labelled(shared, context));
     return secrets.get();
   }
 
   /** With a mapper to secondary resources, the SDK keeps no index of its own, which nothing here would read. */
-  static <T extends HasMetadata> InformerEventSourceConfiguration.Builder<T> paged(Class<T> kind, Class<? extends HasMetadata> primary) {
+  public static <T extends HasMetadata> InformerEventSourceConfiguration.Builder<T> paged(Class<T> kind, Class<? extends HasMetadata> primary) {
     return InformerEventSourceConfiguration.from(kind, primary)
         .withInformerListLimit(PAGE).withPrimaryToSecondaryMapper(_ -> Set.of()).withNamespacesInheritedFromController();
   }
 
-  <T extends HasMetadata> InformerEventSourceConfiguration.Builder<T> reduced(Class<T> kind) {
+  public <T extends HasMetadata> InformerEventSourceConfiguration.Builder<T> reduced(Class<T> kind) {
     return paged(kind, KvorumCluster.class).withKubernetesClient(reducing);
   }
 
@@ -124,7 +138,7 @@ public final class Informers implements Caches {
   }
 
   /** Each object wakes its cluster, and is indexed by it. */
-  static <T extends HasMetadata> InformerEventSource<T, KvorumCluster> indexed(
+  public static <T extends HasMetadata> InformerEventSource<T, KvorumCluster> indexed(
       InformerEventSourceConfiguration.Builder<T> informer, Function<T, Optional<ClusterRef>> cluster, EventSourceContext<KvorumCluster> context) {
     informer.withSecondaryToPrimaryMapper(object -> cluster.apply(object).map(Informers::id).map(Set::of).orElse(Set.of()));
     var source = new InformerEventSource<T, KvorumCluster>(informer.build(), context);
@@ -178,7 +192,7 @@ public final class Informers implements Caches {
   }
 
   /** Whether the cache has this cluster, and it is not being deleted. Only the API server can tell that there is none. */
-  boolean hasCluster(ClusterRef cluster) {
+  public boolean hasCluster(ClusterRef cluster) {
     return pods.isRunning() && clusters.get(id(cluster)).filter(found -> !found.isMarkedForDeletion()).isPresent();
   }
 
@@ -225,14 +239,13 @@ public final class Informers implements Caches {
     return backups.backups(namespace);
   }
 
-  /** Returns the only cache of backups. */
-  public BackupInformers backupInformers() {
+  Backups backupInformers() {
     return backups;
   }
 
   @Override
   public List<KvorumBackupSchedule> schedules(String namespace) {
-    return schedules.byIndex(BackupInformers.BY_NAMESPACE, namespace);
+    return schedules.byIndex(BY_NAMESPACE, namespace);
   }
 
   /** Stores what the reconcile of a cluster's users has found. */

@@ -8,6 +8,7 @@ import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.inject.Injection;
 import io.kvorum.operator.inject.InjectionContext;
 import io.kvorum.operator.inject.Outcome;
+import io.kvorum.operator.workload.AgentContainer;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -52,7 +53,7 @@ public final class InjectionWatch {
     List<Pod> due = cached.stream().filter(this::isDue).toList();
     told.retainAll(due.stream().map(pod -> pod.getMetadata().getUid()).collect(Collectors.toSet()));
     for (Pod pod : due.stream().filter(one -> !told.contains(one.getMetadata().getUid())).limit(REPORTS_MAX).toList()) {
-      if (Injection.present(pod)) {
+      if (AgentContainer.isIn(pod)) {
         events.accept(new PlannedEvent(EventReason.INJECTION_INCOMPLETE, "", String.join(" | ", Injection.warnings(pod))), pod);
       } else {
         Optional.ofNullable(read.apply(pod)).filter(whole -> whole.getMetadata().getUid().equals(pod.getMetadata().getUid())).ifPresent(this::reportMissing);
@@ -65,7 +66,7 @@ public final class InjectionWatch {
     if (pod.isMarkedForDeletion() || (pod.getStatus() != null && ENDED.contains(String.valueOf(pod.getStatus().getPhase())))) {
       return false;
     }
-    return Injection.present(pod)
+    return AgentContainer.isIn(pod)
         ? !Injection.warnings(pod).isEmpty() : !clock.instant().isBefore(Instant.parse(pod.getMetadata().getCreationTimestamp()).plus(GRACE));
   }
 

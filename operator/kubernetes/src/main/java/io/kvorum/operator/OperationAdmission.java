@@ -24,6 +24,7 @@ import io.kvorum.operator.plan.task.OperationHistory.Verdict;
 import io.kvorum.operator.runtime.kubernetes.EventPublisher;
 import io.kvorum.operator.runtime.kubernetes.OperationRecords;
 import io.kvorum.operator.runtime.kubernetes.RestoredOperations;
+import io.kvorum.operator.runtime.kubernetes.Writes;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -74,10 +75,10 @@ public final class OperationAdmission implements Reconciler<KvorumOperation> {
     try {
       next = records.read(cached).map(this::pass).orElse(WATCHING);
     } catch (KubernetesClientException e) {
-      if (!BackupReconciler.lost(e)) {
+      if (!Writes.lost(e)) {
         throw e;
       }
-      next = BackupReconciler.AFTER_CONFLICT;
+      next = Writes.AFTER_CONFLICT;
     }
     return UpdateControl.<KvorumOperation>noUpdate().rescheduleAfter(next);
   }
@@ -155,7 +156,7 @@ public final class OperationAdmission implements Reconciler<KvorumOperation> {
           .patch(
               PatchContext.of(PatchType.JSON_MERGE),
               Serialization.asJson(Map.of("metadata", Map.of("annotations", annotations))));
-      return BackupReconciler.AFTER_CONFLICT;
+      return Writes.AFTER_CONFLICT;
     }
     if (!recorded
         || cluster

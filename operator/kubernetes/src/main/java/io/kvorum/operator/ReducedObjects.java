@@ -7,7 +7,6 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.util.JsonRecyclerPools;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.deser.std.StringDeserializer;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -40,9 +39,6 @@ public final class ReducedObjects {
 
   @JsonIgnoreProperties({"managedFields", "fieldsV1"})
   private interface Unmanaged {}
-
-  @JsonDeserialize(converter = CachedBackups.class)
-  private interface Shrunk {}
 
   @JsonIncludeProperties("metadata")
   private interface OnlyMetadata {}
@@ -91,7 +87,7 @@ public final class ReducedObjects {
   }
 
   /** Returns the serialization for the informers of the reconcilers' own kinds. */
-  public static KubernetesSerialization ofReconciledObjects() {
+  public static KubernetesSerialization ofReconciledObjects(Class<?> backupMixIn) {
     var nodes =
         new JsonNodeFactory() {
           @Override
@@ -100,7 +96,7 @@ public final class ReducedObjects {
           }
         };
     ObjectMapper mapper = mapper(false).setNodeFactory(nodes);
-    return new KubernetesSerialization(mapper.addMixIn(KvorumBackup.class, Shrunk.class), true);
+    return new KubernetesSerialization(mapper.addMixIn(KvorumBackup.class, backupMixIn), true);
   }
 
   /** Returns the serialization for the informers of nodes and of the clusters' objects. */

@@ -15,6 +15,7 @@ import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.observe.Unsupported;
 import io.kvorum.operator.runtime.RefusedException;
 import io.kvorum.operator.runtime.kubernetes.BackupRuntime;
+import io.kvorum.operator.runtime.kubernetes.Writes;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -62,10 +63,10 @@ public final class ScheduleReconciler implements Reconciler<KvorumBackupSchedule
       runtime.publishOnce(e.refusal().event(), schedule);
       return BackupReconciler.AFTER_REFUSAL;
     } catch (KubernetesClientException e) {
-      if (!BackupReconciler.lost(e)) {
+      if (!Writes.lost(e)) {
         throw e;
       }
-      return BackupReconciler.AFTER_CONFLICT;
+      return Writes.AFTER_CONFLICT;
     }
   }
 }

@@ -32,7 +32,7 @@ import java.util.function.Consumer;
 
 /** Lets cached objects share their equal parts, so no reader may change them. */
 @SuppressWarnings("serial")
-final class SharedParts extends BeanDeserializerModifier {
+public final class SharedParts extends BeanDeserializerModifier {
   private static final Set<Class<?>> TYPES =
       Set.of(
           Container.class,
@@ -55,7 +55,7 @@ final class SharedParts extends BeanDeserializerModifier {
   private final Consumer<Object> reduce;
 
   /** The function may remove something from each part before it is shared. */
-  SharedParts(Consumer<Object> reduce) {
+  public SharedParts(Consumer<Object> reduce) {
     this.reduce = reduce;
   }
 
@@ -92,7 +92,8 @@ final class SharedParts extends BeanDeserializerModifier {
     }
   }
 
-  @SuppressWarnings("unchecked") // Equal parts have the same type.
+  @SuppressWarnings("unchecked")
+  public // Equal parts have the same type.
   synchronized <T> T shared(T part) {
     Object known = parts.computeIfAbsent(part, WeakReference::new).get();
     return known == null ? part : (T) known;

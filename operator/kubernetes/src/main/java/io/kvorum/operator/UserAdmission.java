@@ -6,10 +6,10 @@ import io.javaoperatorsdk.operator.api.reconciler.Reconciler;
 import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumUser;
-import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime;
+import io.kvorum.operator.desired.ClusterRef;
+import io.kvorum.operator.runtime.kubernetes.Installation;
 import io.kvorum.operator.runtime.kubernetes.UserObjects;
 import io.kvorum.operator.users.UserStatus;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
 import java.util.Set;
 
 /**
@@ -18,14 +18,13 @@ import java.util.Set;
  */
 @ControllerConfiguration(name = "kvorumuser")
 public final class UserAdmission implements Reconciler<KvorumUser> {
-  private final KubernetesRuntime.Installation installation;
+  private final Installation installation;
   private final Set<String> watched;
   private final UserObjects objects;
   private final Informers informers;
 
   /** Looks for clusters in the watched namespaces, or in all if none is given. */
-  public UserAdmission(
-      KubernetesRuntime.Installation installation, Informers informers, Set<String> watched) {
+  public UserAdmission(Installation installation, Informers informers, Set<String> watched) {
     this.informers = informers;
     this.installation = installation;
     this.watched = Set.copyOf(watched);

@@ -14,7 +14,7 @@ import io.kvorum.operator.shared.keys.InjectionKeys;
 import io.kvorum.operator.shared.keys.UserKeys;
 import io.kvorum.operator.workload.AgentSecret;
 import io.kvorum.operator.workload.Declaration;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.workload.Workload;
 import java.util.List;
 import java.util.Objects;

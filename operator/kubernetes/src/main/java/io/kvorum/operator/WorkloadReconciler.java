@@ -11,7 +11,7 @@ import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.inject.AgentRepair;
-import io.kvorum.operator.plan.procedure.RestoreInPlace;
+import io.kvorum.operator.plan.RestorePreparation;
 import io.kvorum.operator.runtime.kubernetes.WorkloadRuntime;
 import io.kvorum.operator.workload.WorkloadPlan;
 import java.net.HttpURLConnection;
@@ -124,7 +124,7 @@ public final class WorkloadReconciler implements Reconciler<KvorumCluster> {
   /** From the stop on, a restored member may run. Its clients wait until a pass has removed the revoked users and passwords of its backup. */
   private static Optional<String> restoreStep(KvorumCluster cluster) {
     return Optional.ofNullable(cluster.known().currentAction())
-        .filter(action -> action.type() == CurrentAction.Type.RESTORE_IN_PLACE && !RestoreInPlace.isPreparing(action)).map(CurrentAction::step);
+        .filter(action -> action.type() == CurrentAction.Type.RESTORE_IN_PLACE && !RestorePreparation.isPreparing(action)).map(CurrentAction::step);
   }
 
   /** Clusters end without a word to those who hold no finalizer. */

@@ -15,6 +15,7 @@ import io.javaoperatorsdk.operator.processing.retry.GenericRetry;
 import io.kvorum.operator.AgentSecretReconciler;
 import io.kvorum.operator.BackupInformers;
 import io.kvorum.operator.BackupReconciler;
+import io.kvorum.operator.CachedBackups;
 import io.kvorum.operator.ClusterReconciler;
 import io.kvorum.operator.Dependents;
 import io.kvorum.operator.Informers;
@@ -28,6 +29,7 @@ import io.kvorum.operator.WorkloadReconciler;
 import io.kvorum.operator.console.kubernetes.KubernetesConsole;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.engine.ClusterEngine;
 import io.kvorum.operator.inject.AgentRepair;
@@ -38,6 +40,7 @@ import io.kvorum.operator.runtime.OperatorVersion;
 import io.kvorum.operator.runtime.kubernetes.BackupRuntime;
 import io.kvorum.operator.runtime.kubernetes.CrdInstaller;
 import io.kvorum.operator.runtime.kubernetes.EventPublisher;
+import io.kvorum.operator.runtime.kubernetes.Installation;
 import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime;
 import io.kvorum.operator.runtime.kubernetes.OrphanedSecrets;
 import io.kvorum.operator.runtime.kubernetes.PodEvictions;
@@ -46,7 +49,6 @@ import io.kvorum.operator.runtime.kubernetes.WorkloadRuntime;
 import io.kvorum.operator.status.StatusAuthor;
 import io.kvorum.operator.status.StatusWriter;
 import io.kvorum.operator.store.GrpcStoreAdmin;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.quarkus.runtime.ShutdownEvent;
 import io.quarkus.runtime.StartupEvent;
@@ -103,27 +105,27 @@ public final class OperatorProcess {
 
   void start(@Observes StartupEvent event) {
     Clock clock = Clock.systemUTC();
-    client = new KubernetesClientBuilder().withKubernetesSerialization(ReducedObjects.ofReconciledObjects()).build();
+    client = new KubernetesClientBuilder().withKubernetesSerialization(CachedBackups.serialization()).build();
     Settings settings = Settings.of(System.getenv(), () -> client.getApiGroup("security.openshift.io") != null);
     if (settings.updatesKinds()) {
       CrdInstaller.update(client);
     }
-    Informers informers = new Informers(new KubernetesClientBuilder().withKubernetesSerialization(ReducedObjects.ofClusters()).build());
+    BackupInformers backups = new BackupInformers();
+    Informers informers = new Informers(new KubernetesClientBuilder().withKubernetesSerialization(ReducedObjects.ofClusters()).build(), backups);
     // The pod's name alone would be that of the container before a restart, too.
     String identity = settings.instance() + "_" + UUID.randomUUID();
     leadership = settings.leaseNamespace().isEmpty() ? Optional.empty() : Optional.of(leadership(settings, client, clock, identity));
     BooleanSupplier leads = () -> leadership.map(LeaseMonitor::holds).orElse(true);
     // Reconciles have their own connections and threads, so that they delay neither the Lease nor the webhook.
     KubernetesClient working = new KubernetesClientBuilder().withKubernetesSerialization(ReducedObjects.ofWholeObjects(true)).build();
-    KubernetesRuntime.Installation installation =
-        new KubernetesRuntime.Installation(working, informers, settings.defaults(), clock, new SecureRandom(), settings.instance(), leads, settings.leaseNamespace())
+    Installation installation =
+        new Installation(working, informers, settings.defaults(), clock, new SecureRandom(), settings.instance(), leads, settings.leaseNamespace())
             .restoringFrom(Settings.restoreSources(System.getenv()));
     Operator made = operator(settings, client, identity);
     StatusAuthor author = new StatusAuthor(identity, settings.leaseNamespace(), settings.publicLease());
     Dependents dependents = new Dependents();
     made.register(new ClusterReconciler(informers, id -> unit(installation, author, id), new ClusterMetrics(metrics), dependents), override -> watch(override, settings));
     made.register(new OperationAdmission(working, clock, dependents, settings.instance()), override -> watch(override, settings));
-    BackupInformers backups = informers.backupInformers();
     BackupRuntime runtime = new BackupRuntime(installation, backups);
     made.register(new BackupReconciler(backups, runtime), override -> backups.configure(watch(override, settings), runtime::isSettled));
     made.register(new ScheduleReconciler(backups, runtime, dependents), override -> watch(override, settings).withReconciliationMaxInterval(LOOK_SELDOM));
@@ -199,9 +201,9 @@ public final class OperatorProcess {
         });
   }
 
-  private static ClusterReconciler.Unit unit(KubernetesRuntime.Installation installation, StatusAuthor author, ResourceID id) {
+  private static ClusterReconciler.Unit unit(Installation installation, StatusAuthor author, ResourceID id) {
     KubernetesRuntime runtime =
-        new KubernetesRuntime(installation, new KubernetesRuntime.Target(id.getNamespace().orElseThrow(), id.getName()));
+        new KubernetesRuntime(installation, new ClusterRef(id.getNamespace().orElseThrow(), id.getName()));
     GrpcStoreAdmin store = new GrpcStoreAdmin(runtime::access, installation.clock());
     return new ClusterReconciler.Unit(
         new ClusterEngine(runtime, store, new Planner()::plan, (seen, plan) -> author.sign(StatusWriter.status(seen, plan), seen.cluster(), seen.at()), ClusterEngine.Progress.NONE), store);

@@ -17,7 +17,7 @@ import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
 import io.kvorum.operator.plan.Plan;
 import io.kvorum.operator.plan.Situation;
-import io.kvorum.operator.plan.StorageHealth;
+import io.kvorum.operator.plan.StorageState;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -165,8 +165,8 @@ final class ClusterView {
         .anyMatch(
             reason ->
                 reason.endsWith("Alarm") && !reason.equals("NoAlarm")
-                    || reason.equals(StorageHealth.State.QUOTA_EXCEEDED.reason())
-                    || reason.equals(StorageHealth.State.VOLUME_FULL.reason()));
+                    || reason.equals(StorageState.QUOTA_EXCEEDED.reason())
+                    || reason.equals(StorageState.VOLUME_FULL.reason()));
   }
 
   private static boolean isTrue(Condition condition) {

@@ -1,6 +1,6 @@
 package io.kvorum.operator.console;
 
-import io.kvorum.operator.workload.Declaration.ClusterRef;
+import io.kvorum.operator.desired.ClusterRef;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

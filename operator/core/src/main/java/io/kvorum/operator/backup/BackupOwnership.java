@@ -70,12 +70,12 @@ public final class BackupOwnership {
   }
 
   /** Returns the cluster's present id, or the empty string before its first member runs. */
-  String clusterId() {
+  public String clusterId() {
     return cluster.getStatus() == null ? "" : cluster.getStatus().clusterID();
   }
 
   /** Returns whether the cluster has, or once had, this id. */
-  boolean isOwnId(String clusterId) {
+  public boolean isOwnId(String clusterId) {
     return !clusterId.isEmpty() && clusterIds.contains(clusterId);
   }
 
@@ -116,7 +116,7 @@ public final class BackupOwnership {
   }
 
   /** Returns whether a KvorumBackup shows that the repository has a backup of this cluster. */
-  boolean hasBackupIn(Destination destination) {
+  public boolean hasBackupIn(Destination destination) {
     return idsIn(destination).stream().anyMatch(this::isOwnId);
   }
 
@@ -124,23 +124,23 @@ public final class BackupOwnership {
    * Returns whether the Job needs explicit permission to write to the repository. A cluster that
    * was restored from another cluster's backup does not descend from its own earlier backups.
    */
-  boolean needsPermission(Destination destination) {
+  public boolean needsPermission(Destination destination) {
     return isSharingAllowed(destination)
         || (hasBackupIn(destination) && !idsIn(destination).contains(clusterId()));
   }
 
   /** Returns whether the user allows sharing, or the cluster was restored from the repository. */
-  boolean isSharingAllowed(Destination destination) {
+  public boolean isSharingAllowed(Destination destination) {
     return spec().map(BackupSpec::allowSharedRepository).orElse(false)
         || isRestoredFrom(destination);
   }
 
-  boolean isRestoredFrom(Destination destination) {
+  public boolean isRestoredFrom(Destination destination) {
     return restoredFrom.equals(Optional.of(Places.repository(destination)));
   }
 
   /** Returns whether the cluster begins with the data of the KvorumBackup of this name. */
-  boolean beginsWith(String backup) {
+  public boolean beginsWith(String backup) {
     return recovery().filter(recovery -> recovery.backupRef().equals(backup)).isPresent();
   }
 

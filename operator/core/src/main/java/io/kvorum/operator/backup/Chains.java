@@ -5,6 +5,7 @@ import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.BackupSpec.Destination;
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumBackup;
+import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Artefact;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -71,7 +72,7 @@ public final class Chains {
   }
 
   /** Returns the backups with the same repository, key and cluster id, oldest first. */
-  List<KvorumBackup> sameData(KvorumBackup backup) {
+  public List<KvorumBackup> sameData(KvorumBackup backup) {
     Place wanted = place(backup, backup.known().artefact().clusterID());
     return withArtefact.stream().filter(one -> place(one, one.known().artefact().clusterID()).equals(wanted)).toList();
   }
@@ -154,7 +155,7 @@ public final class Chains {
 
   /** Returns a test for usable backups that build on nothing that is damaged or loses its data. A base whose KvorumBackup is gone has kept its data. */
   public Predicate<KvorumBackup> restorable() {
-    return inChain(link -> !link.known().usable() || Removal.deletesData(link.known(), Condition.Status.TRUE)).negate().and(Chains::usable);
+    return inChain(link -> !link.known().usable() || deletesData(link.known(), Condition.Status.TRUE)).negate().and(Chains::usable);
   }
 
   /** Extends the test to the backups that build on one that passes it. */
@@ -188,5 +189,10 @@ public final class Chains {
         .filter(backup -> Provenance.isConfirmed(backup) && destination.equals(backup.known().destination()) && key.equals(backup.known().encryptionKeySecretRef())
             && clusterID.equals(backup.known().artefact().clusterID()))
         .findFirst().map(this::upTo).orElse(List.of());
+  }
+
+  /** The condition DeletesData has this value. */
+  public static boolean deletesData(KvorumBackupStatus status, Condition.Status value) {
+    return status.condition(KvorumBackupStatus.DELETES_DATA).filter(condition -> condition.status() == value).isPresent();
   }
 }

@@ -33,10 +33,6 @@ import java.util.stream.Collectors;
  * </ol>
  */
 final class Confirmation {
-  /** The reason of the condition Verified if only the annotation tells of a verification. */
-  static final String VERIFIED_BEFORE = "VerifiedBeforeRestore";
-
-  private static final String NOT_CHECKED = "NotChecked";
   private static final Duration RETRY_MIN = Duration.ofMinutes(1);
   static final Duration RETRY_MAX = Duration.ofDays(1);
   private static final Duration WAITING = Duration.ofMinutes(2);
@@ -67,13 +63,13 @@ final class Confirmation {
         claimed.phase() == Phase.VERIFIED
             || claimed
                 .condition(KvorumBackupStatus.VERIFIED)
-                .filter(one -> one.reason().equals(VERIFIED_BEFORE))
+                .filter(one -> one.reason().equals(Provenance.VERIFIED_BEFORE))
                 .isPresent();
     if (wasVerified) {
       pass.condition(
           KvorumBackupStatus.VERIFIED,
           Condition.Status.UNKNOWN,
-          VERIFIED_BEFORE,
+          Provenance.VERIFIED_BEFORE,
           "the repository does not record verifications; verify the backup again");
     }
     markUnchecked();
@@ -119,7 +115,10 @@ final class Confirmation {
           "NoData",
           "only the annotation reports this failure");
     } else {
-      conclude(Condition.Status.UNKNOWN, NOT_CHECKED, "the repository has not been listed yet");
+      conclude(
+          Condition.Status.UNKNOWN,
+          Provenance.NOT_CHECKED,
+          "the repository has not been listed yet");
     }
   }
 
@@ -150,11 +149,6 @@ final class Confirmation {
         pass.start(Kind.LIST);
       }
     }
-  }
-
-  static boolean awaitsListing(KvorumBackup backup) {
-    Optional<Condition> answer = backup.known().condition(KvorumBackupStatus.CONFIRMED);
-    return answer.filter(one -> one.reason().equals(NOT_CHECKED)).isPresent();
   }
 
   static boolean isOpen(KvorumBackupStatus status) {

@@ -30,7 +30,7 @@ public final class Continuous {
   private Continuous() {}
 
   /** Returns the beginning of the names and ids of the continuous deltas of this backup's cluster. */
-  static String prefix(KvorumBackup backup) {
+  public static String prefix(KvorumBackup backup) {
     return backup.getSpec().clusterRef() + INFIX;
   }
 

@@ -42,12 +42,12 @@ public final class DeltaReduction {
   private DeltaReduction() {}
 
   /** Returns what is left to do for the backups of one cluster, the oldest chain first. */
-  static List<BackupAction.RecordDeltas> plan(Chains chains) {
+  public static List<BackupAction.RecordDeltas> plan(Chains chains) {
     Set<KvorumBackup> old = Collections.newSetFromMap(new IdentityHashMap<>());
     chains.all().reversed().stream().filter(DeltaReduction::isPlain).skip(RECENT).forEach(old::add);
     old.removeIf(delta -> chains.previous(delta).filter(base -> canRecord(base, delta)).isEmpty());
     // Otherwise a second object of the chain would get a record, and stay.
-    old.removeIf(chains.inChain(Confirmation::awaitsListing));
+    old.removeIf(chains.inChain(Provenance::awaitsListing));
     // Retention and a schedule's status need its newest run with each result of verification.
     Set<List<?>> seen = new HashSet<>();
     for (KvorumBackup run : chains.all().reversed()) {

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * <p>Requests to Google and Azure carry a token that the endpoint could use elsewhere, so only the
  * cluster may name such an endpoint. A request to S3 is signed for one host and reveals no key.
  */
-final class DestinationRules {
+public final class DestinationRules {
   private DestinationRules() {}
 
   /** Returns why the cluster refuses this destination and encryption key, if it does. */
@@ -59,7 +59,7 @@ final class DestinationRules {
     return Optional.empty();
   }
 
-  static boolean sendsTokenToCustomEndpoint(Destination destination) {
+  public static boolean sendsTokenToCustomEndpoint(Destination destination) {
     return destination != null && destination.s3() == null && !destination.endpoint().isEmpty();
   }
 

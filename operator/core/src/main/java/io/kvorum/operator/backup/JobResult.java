@@ -99,7 +99,7 @@ public record JobResult(
   }
 
   /** The time up to which the backup has all writes, as statuses show times; empty if the result has none. */
-  Optional<String> takenAt() {
+  public Optional<String> takenAt() {
     try {
       return Api.time(toTime).map(Api::time);
     } catch (DateTimeException unreadable) {

@@ -12,9 +12,9 @@ import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.Sizes;
 import io.kvorum.operator.crd.StatusMigration;
+import io.kvorum.operator.desired.BackupJob;
 import io.kvorum.operator.desired.BackupJob.Kind;
 import io.kvorum.operator.desired.BackupStorage;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.event.Readiness;
@@ -26,7 +26,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * One pass over one backup while it is being planned: its status, and the Jobs of its present step. A step's Jobs are numbered; one of an earlier step that has the
@@ -109,7 +108,7 @@ final class Pass {
 
   /** Makes the next Job of the step, once an earlier one of that name is gone. */
   void start(Kind kind) {
-    String job = Names.backupJob(name, kind, status.attempts() + 1);
+    String job = BackupJob.name(name, kind, status.attempts() + 1);
     requeue = PROMPT;
     if (seen.jobs().stream().anyMatch(one -> one.name().equals(job))) {
       act(new BackupAction.DeleteJob(job));
@@ -290,11 +289,6 @@ final class Pass {
   static String idPrefix(KvorumBackup backup) {
     String uid = backup.getMetadata().getUid();
     return backup.getMetadata().getName() + "-" + uid.substring(0, Math.min(8, uid.length()));
-  }
-
-  /** A KvorumBackup of this name can have this {@link #id}. */
-  static boolean isIdOf(String name, String id) {
-    return id.matches(Pattern.quote(name) + "-[0-9a-f]{8}(-full)?");
   }
 
   boolean isYoungerThan(KvorumBackup other) {

@@ -49,7 +49,7 @@ public final class Places {
   }
 
   /** Address of a repository. */
-  static String address(Destination destination) {
+  public static String address(Destination destination) {
     String place;
     if (destination.s3() != null) {
       place = join("s3://" + destination.s3().bucket(), destination.s3().prefix());
@@ -137,7 +137,7 @@ public final class Places {
     if (status.phase() == KvorumBackupStatus.Phase.FAILED) {
       return Found.problem("KvorumBackup " + name + " has failed: " + status.message());
     }
-    if (backup.get().isMarkedForDeletion() && Removal.deletesData(status, Condition.Status.TRUE)) {
+    if (backup.get().isMarkedForDeletion() && Chains.deletesData(status, Condition.Status.TRUE)) {
       return Found.problem("KvorumBackup " + name + " is being deleted with its data; choose another backup");
     }
     if (status.artefact() == null || status.destination() == null) {

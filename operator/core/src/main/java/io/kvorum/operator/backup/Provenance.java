@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
+import java.util.Optional;
 
 /**
  * Tells where the status of a backup comes from. The operator has either taken the backup, or has
@@ -19,6 +20,11 @@ public final class Provenance {
 
   /** No backup takes longer with all its attempts. */
   private static final Duration RUN_MAX = Duration.ofDays(3);
+
+  public static final String NOT_CHECKED = "NotChecked";
+
+  /** The reason of the condition Verified if only the annotation tells of a verification. */
+  public static final String VERIFIED_BEFORE = "VerifiedBeforeRestore";
 
   private Provenance() {}
 
@@ -56,24 +62,24 @@ public final class Provenance {
     return wrong && !isAdopted(backup.known()) ? created : time;
   }
 
-  static Instant created(KvorumBackup backup) {
+  public static Instant created(KvorumBackup backup) {
     return Instant.parse(backup.getMetadata().getCreationTimestamp());
   }
 
-  static boolean isConfirmed(KvorumBackup backup) {
+  public static boolean isConfirmed(KvorumBackup backup) {
     return confirmation(backup.known()) == Condition.Status.TRUE;
   }
 
   /** Returns whether the repository or the cluster contradicts what the backup claims. */
-  static boolean isRefuted(KvorumBackupStatus status) {
+  public static boolean isRefuted(KvorumBackupStatus status) {
     return confirmation(status) == Condition.Status.FALSE;
   }
 
-  static boolean isFromFuture(KvorumBackupStatus status, Instant at) {
+  public static boolean isFromFuture(KvorumBackupStatus status, Instant at) {
     return isFuture(status.completedAt(), at) || isFuture(status.startedAt(), at);
   }
 
-  static boolean isFuture(String moment, Instant at) {
+  public static boolean isFuture(String moment, Instant at) {
     // Each idle check asks this about every backup, and parsing is slow. Dates sort as texts.
     if (moment.startsWith("2")
         && moment.endsWith("Z")
@@ -88,5 +94,10 @@ public final class Provenance {
         .condition(KvorumBackupStatus.CONFIRMED)
         .map(Condition::status)
         .orElse(Condition.Status.TRUE);
+  }
+
+  static boolean awaitsListing(KvorumBackup backup) {
+    Optional<Condition> answer = backup.known().condition(KvorumBackupStatus.CONFIRMED);
+    return answer.filter(one -> one.reason().equals(NOT_CHECKED)).isPresent();
   }
 }

@@ -44,7 +44,7 @@ final class Removal {
       return;
     }
     // The condition is written before the reconciler deletes the marker that tells of the orphan deletion.
-    if (pass.seen.orphaned() || deletesData(status.build(), Condition.Status.FALSE)) {
+    if (pass.seen.orphaned() || Chains.deletesData(status.build(), Condition.Status.FALSE)) {
       pass.condition(KvorumBackupStatus.DELETES_DATA, Condition.Status.FALSE, "Orphaned", "");
       keep("the backup was deleted with --cascade=orphan");
       return;
@@ -90,12 +90,7 @@ final class Removal {
   /** A restore finds the data through this object, so it stays with either policy. Once the deletion of the data is decided, {@link Places} refuses restores. */
   private boolean neededByRestore() {
     KvorumBackupStatus status = pass.status.build();
-    return !pass.seen.restores().isEmpty() && status.usable() && !pass.seen.namespaceEnds() && !deletesData(status, Condition.Status.TRUE);
-  }
-
-  /** The condition DeletesData has this value. */
-  static boolean deletesData(KvorumBackupStatus status, Condition.Status value) {
-    return status.condition(KvorumBackupStatus.DELETES_DATA).filter(condition -> condition.status() == value).isPresent();
+    return !pass.seen.restores().isEmpty() && status.usable() && !pass.seen.namespaceEnds() && !Chains.deletesData(status, Condition.Status.TRUE);
   }
 
   private void afterwards(JobState job) {

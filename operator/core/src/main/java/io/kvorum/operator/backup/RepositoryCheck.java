@@ -141,7 +141,7 @@ final class RepositoryCheck {
     }
     List<JobResult> named =
         listing.backups().reversed().stream()
-            .filter(one -> Pass.isIdOf(pass.name, one.id()) && !one.deferred())
+            .filter(one -> StoredStatus.isIdOf(pass.name, one.id()) && !one.deferred())
             .toList();
     Destination destination = pass.status.destination();
     boolean restored = ownership.beginsWith(pass.name) || ownership.isRestoredFrom(destination);

@@ -136,7 +136,7 @@ public final class Retention {
         && Api.time(answer.lastTransitionTime()).filter(since -> since.plus(MISSING).isBefore(at)).isPresent();
   }
 
-  static boolean ours(KvorumBackup backup) {
+  public static boolean ours(KvorumBackup backup) {
     return !schedule(backup).isEmpty() || continuous(backup);
   }
 
@@ -183,7 +183,7 @@ public final class Retention {
           .filter(Retention::continuous).filter(chains.inChain(link -> !link.known().usable()).negate()).forEach(backup -> kept.add(name(backup)));
     }
     // Who deletes a backup by hand means what is built on it as well, unless a rule wants that.
-    backups.stream().filter(chains.inChain(link -> Removal.deletesData(link.known(), Condition.Status.TRUE)))
+    backups.stream().filter(chains.inChain(link -> Chains.deletesData(link.known(), Condition.Status.TRUE)))
         .filter(backup -> (continuous(backup) && RecordedDeltas.of(backup).runs().isEmpty()) || backup.getMetadata().getDeletionTimestamp() != null)
         .forEach(backup -> kept.remove(name(backup)));
     return kept;
@@ -212,7 +212,7 @@ public final class Retention {
 
   /** This claim protects its backup, but takes no protection from another one. */
   private static boolean verifiedBeforeRestore(KvorumBackup backup) {
-    return backup.known().condition(KvorumBackupStatus.VERIFIED).filter(one -> one.reason().equals(Confirmation.VERIFIED_BEFORE)).isPresent();
+    return backup.known().condition(KvorumBackupStatus.VERIFIED).filter(one -> one.reason().equals(Provenance.VERIFIED_BEFORE)).isPresent();
   }
 
   private List<KvorumBackup> failures() {
@@ -228,12 +228,12 @@ public final class Retention {
   }
 
   /** Name of the schedule whose run it is; empty for none. */
-  static String schedule(KvorumBackup backup) {
+  public static String schedule(KvorumBackup backup) {
     return BackupKeys.SCHEDULE.text(backup);
   }
 
   /** It was taken by itself, or cannot be told from a backup that was. */
-  static boolean continuous(KvorumBackup backup) {
+  public static boolean continuous(KvorumBackup backup) {
     return BackupKeys.CONTINUOUS.value(backup).orElse(false) && backup.getSpec().type() == Type.DELTA && backup.getSpec().destination() == null;
   }
 

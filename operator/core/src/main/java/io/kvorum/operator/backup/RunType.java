@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Optional;
 
 /** Whether a run can be a delta. */
-final class RunType {
+public final class RunType {
   /** Deltas behind one full backup at most: a restore replays all of them. */
-  static final int LONGEST = 288;
+  public static final int LONGEST = 288;
 
   private static final long DEFAULT_BYTES = 1L << 30;
 
@@ -21,14 +21,14 @@ final class RunType {
    *
    * @param why a delta that was asked for is none; empty otherwise
    */
-  record Choice(Type type, String why) {}
+  public record Choice(Type type, String why) {}
 
   /**
    * @param wanted by the specification
    * @param backup how the cluster's deltas are bounded
    * @param clusterID identity of the data that is there now
    */
-  static Choice choose(Type wanted, Optional<BackupSpec> backup, Destination destination, String key, String clusterID, List<KvorumBackup> all) {
+  public static Choice choose(Type wanted, Optional<BackupSpec> backup, Destination destination, String key, String clusterID, List<KvorumBackup> all) {
     if (wanted == Type.FULL) {
       return new Choice(Type.FULL, "");
     }

@@ -8,7 +8,7 @@ import io.kvorum.operator.crd.KvorumBackupScheduleSpec;
 import io.kvorum.operator.crd.KvorumBackupScheduleStatus;
 import io.kvorum.operator.crd.KvorumBackupSpec;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
-import io.kvorum.operator.desired.ServerOptions;
+import io.kvorum.operator.desired.Digest;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.event.Readiness;
@@ -125,7 +125,7 @@ public final class SchedulePlanner {
         if (other.isEmpty()) {
           break;
         }
-        free = usual + "-" + ServerOptions.sha256(other.get().getMetadata().getUid()).substring(0, ENDING);
+        free = usual + "-" + Digest.sha256(other.get().getMetadata().getUid()).substring(0, ENDING);
       }
       return free;
     }

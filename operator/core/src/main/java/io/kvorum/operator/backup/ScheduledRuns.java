@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
  * KvorumBackup can set that label, so such a backup must displace no more than the schedule's own
  * run would have displaced.
  */
-final class ScheduledRuns {
+public final class ScheduledRuns {
   private record Place(Destination destination, String key) {
     static Place of(KvorumBackup run) {
       return new Place(run.known().destination(), run.known().encryptionKeySecretRef());
@@ -33,7 +33,7 @@ final class ScheduledRuns {
   private final KvorumBackupScheduleSpec spec;
   private final Place place;
 
-  ScheduledRuns(KvorumBackupSchedule schedule, Optional<KvorumCluster> cluster) {
+  public ScheduledRuns(KvorumBackupSchedule schedule, Optional<KvorumCluster> cluster) {
     this.name = schedule.getMetadata().getName();
     this.spec = schedule.getSpec();
     Optional<BackupSpec> own = cluster.map(one -> one.getSpec().backup());
@@ -46,7 +46,7 @@ final class ScheduledRuns {
   }
 
   /** Returns where the next run goes, or null if neither schedule nor cluster has a destination. */
-  Destination destination() {
+  public Destination destination() {
     return place.destination();
   }
 

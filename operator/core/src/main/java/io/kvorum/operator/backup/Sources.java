@@ -13,19 +13,19 @@ import java.util.Optional;
  * Which member a backup is read from: the healthy follower that the last backup was read from, while it keeps up, because members cut their segments at different
  * places and another one's would all be new; else the follower that lags least; the leader when there is none.
  */
-final class Sources {
+public final class Sources {
   /** A follower that lags by more log entries has another one take its place. */
   static final long LAG_ENTRIES_MAX = 1_000;
 
   private Sources() {}
 
   /** Returns whether the members have stopped on purpose. A cluster that cannot hibernate yet still takes writes, and needs its backups. */
-  static boolean isHibernated(KvorumCluster cluster) {
+  public static boolean isHibernated(KvorumCluster cluster) {
     return cluster.getSpec().hibernated() && choose(cluster).isEmpty();
   }
 
   /** As the other method, without a member that is preferred. */
-  static Optional<String> choose(KvorumCluster cluster) {
+  public static Optional<String> choose(KvorumCluster cluster) {
     return choose(cluster, "");
   }
 
@@ -34,7 +34,7 @@ final class Sources {
    *
    * @param last the member that the last backup in the same place was read from; empty for none
    */
-  static Optional<String> choose(KvorumCluster cluster, String last) {
+  public static Optional<String> choose(KvorumCluster cluster, String last) {
     KvorumClusterStatus status = cluster.known();
     boolean quorum = status.condition("QuorumAvailable").map(condition -> condition.status() == Condition.Status.TRUE).orElse(false);
     if (!quorum || status.clusterID().isEmpty()) {

@@ -11,11 +11,12 @@ import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
-import io.kvorum.operator.desired.ServerOptions;
+import io.kvorum.operator.desired.Digest;
 import io.kvorum.operator.shared.keys.BackupKeys;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -29,7 +30,7 @@ import java.util.stream.Stream;
  */
 public record StoredStatus(String namespace, String name, String uid, KvorumBackupStatus status) {
   /** Reason of the condition Completed for a backup that was found by its name in a repository. */
-  static final String FOUND = "FoundInRepository";
+  public static final String FOUND = "FoundInRepository";
 
   static final ObjectMapper JSON =
       new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
@@ -63,11 +64,11 @@ public record StoredStatus(String namespace, String name, String uid, KvorumBack
 
   /** Returns what a cache needs of a finished backup's annotation. A digest is its own digest. */
   public static String digest(String text) {
-    return text.startsWith("{") ? ServerOptions.sha256(text).substring(0, 16) : text;
+    return text.startsWith("{") ? Digest.sha256(text).substring(0, 16) : text;
   }
 
   /** Returns what the backup's annotation holds, or nothing if that is absent or unusable. */
-  static Optional<StoredStatus> of(KvorumBackup backup, Instant at) {
+  public static Optional<StoredStatus> of(KvorumBackup backup, Instant at) {
     String text = BackupKeys.STORED_STATUS.text(backup);
     if (text.isEmpty()) {
       return Optional.empty();
@@ -88,7 +89,7 @@ public record StoredStatus(String namespace, String name, String uid, KvorumBack
       return false;
     }
     Api.time(status.startedAt()); // Throws if the timestamp is invalid.
-    if (status.artefact() != null && !Pass.isIdOf(name, status.artefact().id())) {
+    if (status.artefact() != null && !isIdOf(name, status.artefact().id())) {
       // An edited annotation must not let this object delete another backup's data.
       return false;
     }
@@ -111,15 +112,20 @@ public record StoredStatus(String namespace, String name, String uid, KvorumBack
             && (status.phase().isFinal() || status.phase() == Phase.VERIFYING));
   }
 
-  static boolean isPresentOn(KvorumBackup backup) {
+  public static boolean isPresentOn(KvorumBackup backup) {
     return !BackupKeys.STORED_STATUS.text(backup).isEmpty();
   }
 
   /** Returns false if the stored data may belong to another KvorumBackup, and is never deleted. */
-  static boolean ownsData(KvorumBackupStatus status) {
+  public static boolean ownsData(KvorumBackupStatus status) {
     return status
         .condition(KvorumBackupStatus.OWNS_DATA)
         .filter(condition -> condition.status() == Condition.Status.FALSE)
         .isEmpty();
+  }
+
+  /** A KvorumBackup of this name can have this id. */
+  public static boolean isIdOf(String name, String id) {
+    return id.matches(Pattern.quote(name) + "-[0-9a-f]{8}(-full)?");
   }
 }

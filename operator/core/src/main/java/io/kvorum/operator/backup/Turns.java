@@ -22,7 +22,7 @@ public final class Turns {
   public static final String STALLED = "Stalled";
 
   /** How long the others wait for a backup whose pod does not start. */
-  static final Duration START = Duration.ofMinutes(1);
+  public static final Duration START = Duration.ofMinutes(1);
 
   /** How long the others wait for a running Job that shows no progress. */
   private static final Duration SILENCE = Duration.ofMinutes(5);
@@ -43,7 +43,7 @@ public final class Turns {
   }
 
   /** Returns whether the backup is new, or waits only for its turn. */
-  static boolean isQueued(KvorumBackup backup, Instant at) {
+  public static boolean isQueued(KvorumBackup backup, Instant at) {
     KvorumBackupStatus status = backup.known();
     String lastSign =
         status.heartbeatAt().isEmpty()
@@ -56,7 +56,7 @@ public final class Turns {
   }
 
   /** Returns whether new runs and retention have to wait for one of these backups. */
-  static boolean isBusy(List<KvorumBackup> backups, Instant at) {
+  public static boolean isBusy(List<KvorumBackup> backups, Instant at) {
     return backups.stream().anyMatch(backup -> isRunning(backup, at) || isQueued(backup, at));
   }
 
@@ -64,7 +64,7 @@ public final class Turns {
    * Returns whether a schedule, or the deltas, have too many unfinished runs for another one. A
    * backup with a stored status is no new run, and stays Pending if the API server rejects that.
    */
-  static boolean hasTooManyUnfinished(List<KvorumBackup> runs, Destination destination) {
+  public static boolean hasTooManyUnfinished(List<KvorumBackup> runs, Destination destination) {
     return runs.stream()
             .filter(run -> !run.isMarkedForDeletion() && !StoredStatus.isPresentOn(run))
             .map(KvorumBackup::known)

@@ -1,6 +1,5 @@
 package io.kvorum.operator.certificates;
 
-import io.kvorum.operator.observe.Observation.Certificates.Phase;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
@@ -29,6 +28,14 @@ import java.util.TreeSet;
  * @param other the successor with its key in TRUST_BOTH, the former one without its key in REISSUE_LEAVES, else absent
  */
 public record Authority(Phase phase, KeyPairPem signer, Optional<KeyPairPem> other, Instant leavesAfter) {
+  /** Phases of a rotation of the certificate authority, each confirmed by every member's fingerprints before the next. */
+  public enum Phase {
+    STABLE,
+    TRUST_BOTH,
+    REISSUE_LEAVES,
+    DROP_OLD
+  }
+
   /** How long an authority lives. */
   public static final Duration VALIDITY = Duration.ofDays(3650);
 

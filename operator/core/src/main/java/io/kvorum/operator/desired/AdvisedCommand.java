@@ -12,7 +12,7 @@ public final class AdvisedCommand {
     var status = cluster.known();
     Long promoted = status.standby() == null ? null : status.standby().promotedRevision();
     String history = status.clusterID() + " " + status.memory().recovered() + " " + promoted;
-    return ServerOptions.sha256(cluster.getMetadata().getUid() + " " + history).substring(0, 8);
+    return Digest.sha256(cluster.getMetadata().getUid() + " " + history).substring(0, 8);
   }
 
   /** Returns a command up to the cluster's name. A message that is cut off keeps the guard. */

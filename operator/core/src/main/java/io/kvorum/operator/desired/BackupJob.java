@@ -1,7 +1,5 @@
 package io.kvorum.operator.desired;
 
-import io.fabric8.kubernetes.api.model.Affinity;
-import io.fabric8.kubernetes.api.model.AffinityBuilder;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.ContainerBuilder;
 import io.fabric8.kubernetes.api.model.EnvVar;
@@ -51,16 +49,8 @@ public final class BackupJob {
     }
   }
 
-  /** Where the command writes its result, and where Kubernetes takes it from. */
-  static final String RESULT_FILE = "/dev/termination-log";
-
   private static final String CLIENT_MOUNT = "/etc/kvorum/client";
 
-  /** Volume with root's password. */
-  static final String CREDENTIALS = "credentials";
-
-  static final String CREDENTIALS_MOUNT = "/etc/kvorum/credentials";
-  static final String PASSWORD_FILE = CREDENTIALS_MOUNT + "/" + Secrets.PASSWORD;
   static final String SCRATCH_MOUNT = "/scratch";
   private static final String TMP_LIMIT = "64Mi";
 
@@ -71,9 +61,6 @@ public final class BackupJob {
   private static final int FORGOTTEN_SECONDS = 86_400;
 
   private static final Quantity CPU = new Quantity("100m");
-
-  /** An evicted command would have to begin again. */
-  static final Map<String, String> NO_CONSOLIDATION = Map.of("karpenter.sh/do-not-disrupt", "true", "cluster-autoscaler.kubernetes.io/safe-to-evict", "false");
 
   private BackupJob() {}
 
@@ -87,6 +74,12 @@ public final class BackupJob {
    * @param owner the KvorumBackup
    */
   public record Run(String name, String backup, String id, BackupStorage storage, Duration deadline, OwnerReference owner) {}
+
+  /** The Job that does this to a backup, on this attempt. */
+  public static String name(String backup, Kind kind, int attempt) {
+    String end = "-" + kind.text() + "-" + attempt;
+    return Names.shortened(backup, Names.LABEL - end.length()) + end;
+  }
 
   /** Lets the Job of a backup write to a repository that holds only other clusters' backups. It is a variable, because older images would refuse the option. */
   public static Job allowSharedRepository(Job job) {
@@ -165,7 +158,7 @@ public final class BackupJob {
     if (client.on()) {
       String secret = Names.operatorCertificate(cluster.getMetadata().getName());
       volumes.add(
-          new VolumeBuilder().withName("client").withNewSecret().withSecretName(secret).withDefaultMode(MemberPod.SECRET_MODE).endSecret().build());
+          new VolumeBuilder().withName("client").withNewSecret().withSecretName(secret).withDefaultMode(PodSecurity.SECRET_MODE).endSecret().build());
       mounts.add(BackupStorage.mount("client", CLIENT_MOUNT));
       arguments.add("--cacert=" + CLIENT_MOUNT + "/" + Secrets.AUTHORITY);
       arguments.add("--cert=" + CLIENT_MOUNT + "/" + Secrets.CERTIFICATE);
@@ -173,10 +166,10 @@ public final class BackupJob {
     }
     Optional<StandbySpec> source = StandbySource.loginOfJobs(cluster);
     if (source.isPresent() || cluster.getSpec().wantsAuth()) {
-      volumes.add(BackupStorage.secretFile(CREDENTIALS, source.map(StandbySpec::passwordSecretRef).orElse(Secrets.rootCredentials(cluster)), Secrets.PASSWORD));
-      mounts.add(BackupStorage.mount(CREDENTIALS, CREDENTIALS_MOUNT));
+      volumes.add(BackupStorage.secretFile(MemberPod.CREDENTIALS, source.map(StandbySpec::passwordSecretRef).orElse(Secrets.rootCredentials(cluster)), Secrets.PASSWORD));
+      mounts.add(BackupStorage.mount(MemberPod.CREDENTIALS, MemberPod.CREDENTIALS_MOUNT));
       arguments.add("--user=" + source.map(StandbySpec::username).orElse("root"));
-      arguments.add("--password-file=" + PASSWORD_FILE);
+      arguments.add("--password-file=" + MemberPod.PASSWORD_FILE);
     }
   }
 
@@ -193,7 +186,7 @@ public final class BackupJob {
     if (work.kind() != Kind.LIST) {
       arguments.add("--id=" + run.id());
     }
-    arguments.add("--result-file=" + RESULT_FILE);
+    arguments.add("--result-file=" + MemberPod.RESULT_FILE);
     List<Volume> volumes = new ArrayList<>(work.volumes());
     volumes.add(new VolumeBuilder().withName("tmp").withNewEmptyDir().withSizeLimit(new Quantity(TMP_LIMIT)).endEmptyDir().build());
     volumes.addAll(run.storage().volumes());
@@ -217,31 +210,21 @@ public final class BackupJob {
         .withLabels(UserMetadata.merge(template.labels(), UserMetadata.merge(extra.labels(), labels)))
         .addToLabels(run.storage().podLabels())
         .withAnnotations(template.annotations())
-        .addToAnnotations(NO_CONSOLIDATION)
+        .addToAnnotations(MemberPod.NO_CONSOLIDATION)
         .addToAnnotations(UserMetadata.merge(extra.annotations(), Map.of()))
         .endMetadata()
         .withSpec(
             MemberPod.common(cluster.getSpec(), defaults)
                 .withRestartPolicy("Never")
-                .withServiceAccountName(serviceAccount(cluster.getSpec()))
+                .withServiceAccountName(MemberPod.backupServiceAccount(cluster.getSpec()))
                 .withContainers(container(cluster, defaults, run, work, arguments, mounts))
                 .withVolumes(volumes)
                 .withTerminationGracePeriodSeconds(template.terminationGracePeriodSeconds())
-                .withAffinity(nodes(template.affinity()))
+                .withAffinity(MemberPod.nodes(template.affinity()))
                 .build())
         .endTemplate()
         .endSpec()
         .build();
-  }
-
-  /** What the cloud knows it as; null for the namespace's default. */
-  static String serviceAccount(KvorumClusterSpec spec) {
-    return spec.backup() == null || spec.backup().serviceAccountName().isEmpty() ? null : spec.backup().serviceAccountName();
-  }
-
-  /** Which nodes; not which other pods, since those rules keep the members themselves apart, and would leave a Job no node. */
-  static Affinity nodes(Affinity members) {
-    return members == null || members.getNodeAffinity() == null ? null : new AffinityBuilder().withNodeAffinity(members.getNodeAffinity()).build();
   }
 
   private static Container container(
@@ -261,7 +244,7 @@ public final class BackupJob {
         .withEnv(environment)
         .withResources(work.resources() == null ? copying(cluster.getSpec()) : work.resources())
         .withSecurityContext(PodSecurity.container())
-        .withTerminationMessagePath(RESULT_FILE)
+        .withTerminationMessagePath(MemberPod.RESULT_FILE)
         // What ended it before it could write a result is in its last lines.
         .withTerminationMessagePolicy("FallbackToLogsOnError")
         .withVolumeMounts(mounts)

@@ -65,7 +65,7 @@ public record BackupStorage(Destination destination, String encryptionKeySecretR
   }
 
   /** The options that name it. */
-  List<String> arguments() {
+  public List<String> arguments() {
     List<String> arguments = new ArrayList<>();
     arguments.add("--destination=" + location());
     arguments.addAll(bucketArguments());
@@ -77,7 +77,7 @@ public record BackupStorage(Destination destination, String encryptionKeySecretR
   }
 
   /** The options that say how a bucket is reached. */
-  List<String> bucketArguments() {
+  public List<String> bucketArguments() {
     List<String> arguments = new ArrayList<>();
     BackupSpec.S3 s3 = destination.s3();
     if (s3 != null) {
@@ -115,7 +115,7 @@ public record BackupStorage(Destination destination, String encryptionKeySecretR
   }
 
   /** The pods that mount a PVC find each other by a label. Azure's webhook gives a workload identity only to pods that ask for it with a label. */
-  Map<String, String> podLabels() {
+  public Map<String, String> podLabels() {
     if (destination.pvc() != null) {
       return Map.of(BackupKeys.BACKUP_CLAIM.name(), Names.label(destination.pvc().claimName()));
     }
@@ -123,7 +123,7 @@ public record BackupStorage(Destination destination, String encryptionKeySecretR
   }
 
   /** The credentials of a bucket. */
-  List<EnvVar> environment() {
+  public List<EnvVar> environment() {
     String secret = destination.credentialsSecretRef();
     if (!named(secret)) {
       return List.of();
@@ -146,7 +146,7 @@ public record BackupStorage(Destination destination, String encryptionKeySecretR
         .build();
   }
 
-  List<Volume> volumes() {
+  public List<Volume> volumes() {
     List<Volume> volumes = new ArrayList<>();
     if (destination.pvc() != null) {
       volumes.add(
@@ -162,19 +162,19 @@ public record BackupStorage(Destination destination, String encryptionKeySecretR
   }
 
   /** A volume with one file of a secret: what else is in it stays out of the pod. */
-  static Volume secretFile(String volume, String secret, String key) {
+  public static Volume secretFile(String volume, String secret, String key) {
     return new VolumeBuilder()
         .withName(volume)
         .withNewSecret()
         .withSecretName(secret)
-        .withDefaultMode(MemberPod.SECRET_MODE)
+        .withDefaultMode(PodSecurity.SECRET_MODE)
         .withItems(new KeyToPathBuilder().withKey(key).withPath(key).build())
         .endSecret()
         .build();
   }
 
   /** @param writes the command changes the repository */
-  List<VolumeMount> mounts(boolean writes) {
+  public List<VolumeMount> mounts(boolean writes) {
     List<VolumeMount> mounts = new ArrayList<>();
     if (destination.pvc() != null) {
       mounts.add(new VolumeMountBuilder().withName("backup").withMountPath(CLAIM_MOUNT).withReadOnly(writes ? null : true).build());
@@ -188,7 +188,7 @@ public record BackupStorage(Destination destination, String encryptionKeySecretR
     return mounts;
   }
 
-  static VolumeMount mount(String volume, String path) {
+  public static VolumeMount mount(String volume, String path) {
     return new VolumeMountBuilder().withName(volume).withMountPath(path).withReadOnly(true).build();
   }
 }

@@ -15,7 +15,7 @@ public final class ContainerArguments {
   }
 
   /** Escapes each text. */
-  static List<String> literal(List<String> texts) {
+  public static List<String> literal(List<String> texts) {
     return texts.stream().map(ContainerArguments::literal).toList();
   }
 }

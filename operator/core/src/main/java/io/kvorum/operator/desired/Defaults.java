@@ -19,6 +19,9 @@ import java.util.Map;
 public record Defaults(
     String imageRepository, String clusterDomain, Map<String, String> imageDigests, List<String> pullSecrets, boolean assignedUsers, String architecture,
     ImageSpec agentImage) {
+  /** The maximum number of clusters in a rolling update at the same time. */
+  public static final int CLUSTERS_AT_ONCE = 5;
+
   public Defaults {
     imageDigests = Map.copyOf(imageDigests);
     pullSecrets = List.copyOf(pullSecrets);

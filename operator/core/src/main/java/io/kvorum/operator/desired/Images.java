@@ -14,7 +14,7 @@ public final class Images {
   private Images() {}
 
   /** Returns the image of a version, pinned by its digest if that is known. */
-  static String of(ImageSpec wanted, String version, Defaults defaults) {
+  public static String of(ImageSpec wanted, String version, Defaults defaults) {
     boolean own = !wanted.repository().isEmpty();
     // The default digests are valid only for the default repository.
     Map<String, String> digests =

@@ -1,5 +1,7 @@
 package io.kvorum.operator.desired;
 
+import io.fabric8.kubernetes.api.model.Affinity;
+import io.fabric8.kubernetes.api.model.AffinityBuilder;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.ContainerBuilder;
 import io.fabric8.kubernetes.api.model.ContainerPortBuilder;
@@ -44,8 +46,18 @@ public final class MemberPod {
   private static final long GRACE_SECONDS = 60;
 
   private static final String TMP_LIMIT = "64Mi";
-  static final int SECRET_MODE = 0440;
   private static final String PROGRESS_VARIABLE = "KVORUM_PROGRESS_URL";
+
+  /** Where the command writes its result, and where Kubernetes takes it from. */
+  public static final String RESULT_FILE = "/dev/termination-log";
+
+  /** Volume with root's password. */
+  public static final String CREDENTIALS = "credentials";
+  public static final String CREDENTIALS_MOUNT = "/etc/kvorum/credentials";
+  public static final String PASSWORD_FILE = CREDENTIALS_MOUNT + "/" + Secrets.PASSWORD;
+
+  /** An evicted command would have to begin again. */
+  public static final Map<String, String> NO_CONSOLIDATION = Map.of("karpenter.sh/do-not-disrupt", "true", "cluster-autoscaler.kubernetes.io/safe-to-evict", "false");
 
   private MemberPod() {}
 
@@ -104,7 +116,7 @@ public final class MemberPod {
                 .withRestartPolicy(start.beginning().mode() == StartMode.FORCE_NEW_CLUSTER ? "Never" : start.restore().isPresent() ? "OnFailure" : "Always")
                 .withTerminationGracePeriodSeconds(
                     spec.podTemplate().terminationGracePeriodSeconds() == null ? GRACE_SECONDS : spec.podTemplate().terminationGracePeriodSeconds())
-                .withServiceAccountName(start.restore().map(one -> BackupJob.serviceAccount(spec)).orElse(null))
+                .withServiceAccountName(start.restore().map(one -> backupServiceAccount(spec)).orElse(null))
                 .withInitContainers(start.restore().map(one -> restore(cluster, member, defaults, start.beginning(), one)).stream().toList())
                 .withContainers(AuthAtStart.container(cluster, name, container(cluster, defaults)))
                 .withVolumes(volumes(spec.tls(), name, member.getSpec().volumeClaimName()))
@@ -121,7 +133,7 @@ public final class MemberPod {
   }
 
   /** Returns what the pods of members, inspections and Jobs have in common. */
-  static PodSpecBuilder common(KvorumClusterSpec spec, Defaults defaults) {
+  public static PodSpecBuilder common(KvorumClusterSpec spec, Defaults defaults) {
     return new PodSpecBuilder()
         .withAutomountServiceAccountToken(false)
         .withEnableServiceLinks(false)
@@ -135,7 +147,7 @@ public final class MemberPod {
         .withRuntimeClassName(orNull(spec.podTemplate().runtimeClassName()));
   }
 
-  static String orNull(String name) {
+  public static String orNull(String name) {
     return name.isEmpty() ? null : name;
   }
 
@@ -196,7 +208,7 @@ public final class MemberPod {
     String name = member.getSpec().memberName();
     List<String> arguments = restore.arguments(name, beginning, PodConfig.peerUrl(cluster, name));
     if (restore.format() == SeedRestore.Format.BACKUP) {
-      arguments.add("--result-file=" + BackupJob.RESULT_FILE);
+      arguments.add("--result-file=" + RESULT_FILE);
     }
     List<EnvVar> environment = new ArrayList<>(environment(cluster.getSpec()));
     environment.addAll(restore.storage().environment());
@@ -205,8 +217,8 @@ public final class MemberPod {
     mounts.addAll(restore.storage().mounts(false));
     if (cluster.getSpec().wantsAuth()) {
       // The users are those of the backup; root's password is this cluster's, or nobody could log in any more.
-      arguments.add("--root-password-file=" + BackupJob.PASSWORD_FILE);
-      mounts.add(BackupStorage.mount(BackupJob.CREDENTIALS, BackupJob.CREDENTIALS_MOUNT));
+      arguments.add("--root-password-file=" + PASSWORD_FILE);
+      mounts.add(BackupStorage.mount(CREDENTIALS, CREDENTIALS_MOUNT));
     }
     return new ContainerBuilder()
         .withName(RESTORE_CONTAINER)
@@ -216,7 +228,7 @@ public final class MemberPod {
         .withEnv(environment)
         .withResources(resources(cluster.getSpec().resources()))
         .withSecurityContext(PodSecurity.container())
-        .withTerminationMessagePath(BackupJob.RESULT_FILE)
+        .withTerminationMessagePath(RESULT_FILE)
         .withTerminationMessagePolicy("FallbackToLogsOnError")
         .withVolumeMounts(mounts)
         .build();
@@ -225,7 +237,7 @@ public final class MemberPod {
   private static List<Volume> restoreVolumes(KvorumCluster cluster, SeedRestore restore) {
     List<Volume> volumes = new ArrayList<>(restore.storage().volumes());
     if (cluster.getSpec().wantsAuth()) {
-      volumes.add(BackupStorage.secretFile(BackupJob.CREDENTIALS, Secrets.rootCredentials(cluster), Secrets.PASSWORD));
+      volumes.add(BackupStorage.secretFile(CREDENTIALS, Secrets.rootCredentials(cluster), Secrets.PASSWORD));
     }
     return volumes;
   }
@@ -265,7 +277,7 @@ public final class MemberPod {
         .build();
   }
 
-  static List<EnvVar> environment(KvorumClusterSpec spec) {
+  public static List<EnvVar> environment(KvorumClusterSpec spec) {
     List<EnvVar> environment = new ArrayList<>();
     if (!spec.jvmOptions().isEmpty()) {
       // The one variable that counts after the options that the image itself gives.
@@ -276,7 +288,7 @@ public final class MemberPod {
     return environment;
   }
 
-  static ResourceRequirements resources(ResourceRequirements wanted) {
+  public static ResourceRequirements resources(ResourceRequirements wanted) {
     return wanted != null
         ? wanted
         : new ResourceRequirementsBuilder().withRequests(Map.of("cpu", new Quantity("100m"), "memory", new Quantity("384Mi"))).build();
@@ -289,7 +301,7 @@ public final class MemberPod {
     volumes.add(new VolumeBuilder().withName("tmp").withNewEmptyDir().withSizeLimit(new Quantity(TMP_LIMIT)).endEmptyDir().build());
     for (Plane plane : planes(tls)) {
       String secret = Names.certificate(member, plane);
-      volumes.add(new VolumeBuilder().withName("tls-" + plane.text()).withNewSecret().withSecretName(secret).withDefaultMode(SECRET_MODE).endSecret().build());
+      volumes.add(new VolumeBuilder().withName("tls-" + plane.text()).withNewSecret().withSecretName(secret).withDefaultMode(PodSecurity.SECRET_MODE).endSecret().build());
     }
     return volumes;
   }
@@ -330,7 +342,7 @@ public final class MemberPod {
                 UserMetadata.merge(spec.jobTemplate().labels(), Map.of(ClusterKeys.INSPECTION.name(), cluster.getMetadata().getName(), ClusterKeys.MEMBER.name(), name))))
         .withAnnotations(
             UserMetadata.merge(
-                UserMetadata.merge(spec.podTemplate().annotations(), BackupJob.NO_CONSOLIDATION),
+                UserMetadata.merge(spec.podTemplate().annotations(), NO_CONSOLIDATION),
                 UserMetadata.merge(spec.jobTemplate().annotations(), Map.of(ClusterKeys.TEMPLATE_HASH.name(), TemplateHash.of(cluster, defaults)))))
         .withOwnerReferences(owner)
         .endMetadata()
@@ -340,7 +352,7 @@ public final class MemberPod {
                 .withContainers(container)
                 .withVolumes(
                     volumes(spec.tls(), name, member.getSpec().volumeClaimName()).stream().filter(volume -> List.of("data", "tmp").contains(volume.getName())).toList())
-                .withAffinity(BackupJob.nodes(spec.podTemplate().affinity()))
+                .withAffinity(nodes(spec.podTemplate().affinity()))
                 .withTerminationGracePeriodSeconds(spec.podTemplate().terminationGracePeriodSeconds())
                 .build())
         .build();
@@ -363,5 +375,15 @@ public final class MemberPod {
       case CLIENT -> tls.client();
       case PEER -> tls.peer();
     };
+  }
+
+  /** What the cloud knows it as; null for the namespace's default. */
+  public static String backupServiceAccount(KvorumClusterSpec spec) {
+    return spec.backup() == null || spec.backup().serviceAccountName().isEmpty() ? null : spec.backup().serviceAccountName();
+  }
+
+  /** Which nodes; not which other pods, since those rules keep the members themselves apart, and would leave a Job no node. */
+  public static Affinity nodes(Affinity members) {
+    return members == null || members.getNodeAffinity() == null ? null : new AffinityBuilder().withNodeAffinity(members.getNodeAffinity()).build();
   }
 }

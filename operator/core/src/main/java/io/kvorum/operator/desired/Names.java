@@ -22,7 +22,7 @@ public final class Names {
   public static final String FIELD_MANAGER = "kvorum-operator";
 
   /** Longest value of a label, and longest name of a Job, which becomes one. */
-  private static final int LABEL = 63;
+  public static final int LABEL = 63;
 
   private static final int HASH = 8;
 
@@ -108,18 +108,12 @@ public final class Names {
     return shortened(name, LABEL);
   }
 
-  /** The Job that does this to a backup, on this attempt. */
-  public static String backupJob(String backup, BackupJob.Kind kind, int attempt) {
-    String end = "-" + kind.text() + "-" + attempt;
-    return shortened(backup, LABEL - end.length()) + end;
-  }
-
   /** A name of at most so many characters: one that is too long is cut and ends with a hash of the whole. */
   public static String shortened(String name, int limit) {
     if (name.length() <= limit) {
       return name;
     }
-    return name.substring(0, limit - HASH - 1).replaceAll("[^a-z0-9]+$", "") + "-" + ServerOptions.sha256(name).substring(0, HASH);
+    return name.substring(0, limit - HASH - 1).replaceAll("[^a-z0-9]+$", "") + "-" + Digest.sha256(name).substring(0, HASH);
   }
 
   /** Secret that cert-manager writes, and that the operator copies to the mounted one. */

@@ -12,10 +12,12 @@ public final class PodSecurity {
   /** User and group of the members' image. */
   private static final long USER = 1001;
 
+  public static final int SECRET_MODE = 0440;
+
   private PodSecurity() {}
 
   /** @param wanted what the user set; absent fields get the defaults, but for users and groups where the platform gives them */
-  static PodSecurityContext pod(PodSecurityContext wanted, Defaults defaults) {
+  public static PodSecurityContext pod(PodSecurityContext wanted, Defaults defaults) {
     PodSecurityContextBuilder context = wanted == null ? new PodSecurityContextBuilder() : new PodSecurityContextBuilder(wanted);
     if (context.getRunAsNonRoot() == null) {
       context.withRunAsNonRoot(true);
@@ -44,7 +46,7 @@ public final class PodSecurity {
     }
   }
 
-  static SecurityContext container() {
+  public static SecurityContext container() {
     return new SecurityContextBuilder()
         .withAllowPrivilegeEscalation(false)
         .withReadOnlyRootFilesystem(true)

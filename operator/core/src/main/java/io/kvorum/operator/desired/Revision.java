@@ -56,7 +56,7 @@ public record Revision(Map<String, Object> spec, String image) {
 
   /** Returns a hash of the content. It is the same after the revision was stored and read. */
   public String id() {
-    return ServerOptions.sha256(json(this)).substring(0, ID_LENGTH);
+    return Digest.sha256(json(this)).substring(0, ID_LENGTH);
   }
 
   /** Returns a hash of what decides whether the image can be pulled. */

@@ -81,7 +81,7 @@ public record RevisionRecord(
    * of the spec.
    */
   public static String forceToken(KvorumCluster cluster, Revision wanted) {
-    return ServerOptions.sha256(cluster.getMetadata().getGeneration() + "/" + wanted.id())
+    return Digest.sha256(cluster.getMetadata().getGeneration() + "/" + wanted.id())
         .substring(0, TOKEN_LENGTH);
   }
 

@@ -12,7 +12,7 @@ import io.kvorum.operator.certificates.Leaf;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.TlsSpec;
 import io.kvorum.operator.desired.Names.Plane;
-import io.kvorum.operator.observe.Observation.Certificates.Phase;
+import io.kvorum.operator.certificates.Authority.Phase;
 import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;

@@ -36,7 +36,7 @@ public record SeedRestore(BackupStorage storage, String id, Optional<Long> revis
   }
 
   /** The command that makes the data directory of this member; one that is complete already stays as it is. */
-  List<String> arguments(String member, MemberConfig.Beginning beginning, String peerUrl) {
+  public List<String> arguments(String member, MemberConfig.Beginning beginning, String peerUrl) {
     if (format != Format.BACKUP) {
       List<String> arguments = importArguments(storage.location() + "/" + id, PodConfig.DATA_DIRECTORY, member, beginning, peerUrl);
       arguments.addAll(storage.bucketArguments());

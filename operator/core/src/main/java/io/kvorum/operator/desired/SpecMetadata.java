@@ -38,7 +38,7 @@ public record SpecMetadata(Map<String, String> labels, Map<String, String> annot
   }
 
   /** Adds the metadata to an object that is about to be written, and returns that object. */
-  <T extends HasMetadata> T addTo(T object) {
+  public <T extends HasMetadata> T addTo(T object) {
     object.setMetadata(
         object.getMetadata().edit().addToLabels(labels).addToAnnotations(withKeyLists()).build());
     return object;

@@ -55,7 +55,7 @@ public final class StandbySource {
    * Returns spec.standby if Jobs must log in with its user: on a standby, and after the promotion
    * until spec.auth takes the source's authentication over.
    */
-  static Optional<StandbySpec> loginOfJobs(KvorumCluster cluster) {
+  public static Optional<StandbySpec> loginOfJobs(KvorumCluster cluster) {
     StandbyStatus status = cluster.known().standby();
     boolean sourceUsers =
         status != null
@@ -89,7 +89,7 @@ public final class StandbySource {
         new VolumeBuilder()
             .withName(DIRECTORY)
             .withNewProjected()
-            .withDefaultMode(MemberPod.SECRET_MODE)
+            .withDefaultMode(PodSecurity.SECRET_MODE)
             .withSources(sources)
             .endProjected()
             .build());

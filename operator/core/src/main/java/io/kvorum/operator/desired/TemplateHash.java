@@ -62,7 +62,7 @@ public final class TemplateHash {
       wishes.put("standby", StandbySource.files(spec).stream().map(file -> file.secret() + "/" + file.key()).toList());
     }
     try {
-      return ServerOptions.sha256(JSON.writeValueAsString(wishes)).substring(0, LENGTH);
+      return Digest.sha256(JSON.writeValueAsString(wishes)).substring(0, LENGTH);
     } catch (JsonProcessingException e) {
       throw new IllegalStateException(e);
     }

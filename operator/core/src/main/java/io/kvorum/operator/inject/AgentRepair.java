@@ -5,8 +5,9 @@ import io.fabric8.kubernetes.api.model.OwnerReference;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.desired.ClusterRef;
+import io.kvorum.operator.workload.AgentContainer;
 import io.kvorum.operator.workload.Declaration;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.kvorum.operator.workload.Verdict;
 import io.kvorum.operator.workload.Workload;
 import java.time.Duration;
@@ -252,7 +253,7 @@ public final class AgentRepair {
                 + " evictions that brought no working agent; fix the cause, and delete one pod");
   }
 
-  static Optional<OwnerReference> controller(Pod pod) {
+  public static Optional<OwnerReference> controller(Pod pod) {
     return pod.getMetadata().getOwnerReferences().stream()
         .filter(owner -> Boolean.TRUE.equals(owner.getController()))
         .findFirst();
@@ -293,7 +294,7 @@ public final class AgentRepair {
 
   /** Returns why the admitted pod would have no working agent either. */
   private static Optional<String> doubt(Pod next, List<Pod> siblings, Observed seen) {
-    if (!Injection.present(next)) {
+    if (!AgentContainer.isIn(next)) {
       return Optional.of(
           "a new pod would get no agent either; the pod's Event InjectionMissing names the cause");
     }
@@ -301,7 +302,7 @@ public final class AgentRepair {
       return Optional.of(
           "a new pod would get an agent that cannot start either; see the pod's Events and the log"
               + " of its container "
-              + Injection.CONTAINER);
+              + AgentContainer.NAME);
     }
     String image = AgentState.container(next).orElseThrow().getImage();
     List<Pod> all = new ArrayList<>(seen.pods());

@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.api.model.ContainerState;
 import io.fabric8.kubernetes.api.model.ContainerStateTerminated;
 import io.fabric8.kubernetes.api.model.ContainerStatus;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.kvorum.operator.workload.AgentContainer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -13,7 +14,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /** Reads from a pod whether its agent runs. */
-final class AgentState {
+public final class AgentState {
   private static final Set<String> PULL_FAILURES =
       Set.of(
           "ErrImagePull",
@@ -34,13 +35,13 @@ final class AgentState {
 
   static Optional<Container> container(Pod pod) {
     return pod.getSpec().getInitContainers().stream()
-        .filter(one -> one.getName().equals(Injection.CONTAINER))
+        .filter(one -> one.getName().equals(AgentContainer.NAME))
         .findFirst();
   }
 
   /** Returns what is wrong with the pod's agent, or empty if it runs or is about to. */
   static Optional<String> fault(Pod pod, Instant now) {
-    if (!Injection.present(pod)) {
+    if (!AgentContainer.isIn(pod)) {
       return Optional.of("has no agent");
     }
     return status(pod)
@@ -87,7 +88,7 @@ final class AgentState {
    * Whether two pods have agents that start or fail alike. The endpoints do not count, because they
    * change with the members.
    */
-  static boolean sameAgent(Pod one, Pod other) {
+  public static boolean sameAgent(Pod one, Pod other) {
     return startInputs(one).equals(startInputs(other));
   }
 
@@ -105,20 +106,20 @@ final class AgentState {
                         .toList()));
   }
 
-  static String phase(Pod pod) {
+  public static String phase(Pod pod) {
     return pod.getStatus() == null || pod.getStatus().getPhase() == null
         ? "Pending"
         : pod.getStatus().getPhase();
   }
 
-  static boolean ready(Pod pod) {
+  public static boolean ready(Pod pod) {
     return pod.getStatus() != null
         && pod.getStatus().getConditions().stream()
             .anyMatch(one -> one.getType().equals("Ready") && "True".equals(one.getStatus()));
   }
 
   private static Optional<ContainerStatus> status(Pod pod) {
-    return statuses(pod).filter(one -> one.getName().equals(Injection.CONTAINER)).findFirst();
+    return statuses(pod).filter(one -> one.getName().equals(AgentContainer.NAME)).findFirst();
   }
 
   /** The image comes from the spec, because the runtime reports its own form of the name. */

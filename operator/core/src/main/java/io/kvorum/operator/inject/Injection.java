@@ -26,6 +26,7 @@ import io.kvorum.operator.desired.RevisionRecord;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.inject.Outcome.Operation;
 import io.kvorum.operator.shared.keys.InjectionKeys;
+import io.kvorum.operator.workload.AgentContainer;
 import io.kvorum.operator.workload.AgentSecret;
 import io.kvorum.operator.workload.CredentialChoice;
 import io.kvorum.operator.workload.Declaration;
@@ -46,9 +47,6 @@ import java.util.stream.Stream;
 
 /** What a pod that asks for an agent gets: a patch, or the reasons why it stays as it is. */
 public final class Injection {
-  /** Name of the agent's container. */
-  public static final String CONTAINER = Sidecar.CONTAINER;
-
   private static final String MIRROR_POD = "kubernetes.io/config.mirror";
   private static final int FIRST_PROBE_PORT = 2381;
   private static final long DEFAULT_GRACE = 30;
@@ -74,11 +72,6 @@ public final class Injection {
     warnings.addAll(Annotations.warnings(annotations(pod), pod.getMetadata().getLabels().keySet()));
   }
 
-  /** Whether the pod has an agent. */
-  public static boolean present(Pod pod) {
-    return pod.getSpec().getInitContainers().stream().anyMatch(one -> one.getName().equals(CONTAINER));
-  }
-
   /**
    * Decides about one pod.
    *
@@ -87,7 +80,7 @@ public final class Injection {
    * @param facts about the cluster that the pod asks and the namespace; what it throws is the caller's
    */
   public static Outcome decide(Pod pod, String namespace, InjectionContext facts, Defaults defaults) {
-    if (present(pod)) {
+    if (AgentContainer.isIn(pod)) {
       return reinvoked(pod);
     }
     Optional<Wishes.Reading> reading = Wishes.read(pod, namespace);
@@ -118,7 +111,7 @@ public final class Injection {
     List<String> added = new ArrayList<>();
     List<Operation> patch = new ArrayList<>(PodResolver.repair(pod.getSpec(), added::add).stream().toList());
     Map<String, String> annotations = new TreeMap<>();
-    int position = ServiceMesh.indexOf(pod.getSpec(), CONTAINER).orElseThrow();
+    int position = ServiceMesh.indexOf(pod.getSpec(), AgentContainer.NAME).orElseThrow();
     Container agent = pod.getSpec().getInitContainers().get(position);
     Sidecar.probePort(agent).map(port -> ServiceMesh.adapt(pod, position, port, agent)).ifPresent(mesh -> {
       patch.addAll(mesh.operations());
@@ -219,8 +212,8 @@ public final class Injection {
         problems.add("the volume name " + volume.getName() + " is reserved for the agent");
       }
     }
-    if (spec().getContainers().stream().anyMatch(one -> one.getName().equals(CONTAINER))) {
-      problems.add("the container name " + CONTAINER + " is reserved for the agent");
+    if (spec().getContainers().stream().anyMatch(one -> one.getName().equals(AgentContainer.NAME))) {
+      problems.add("the container name " + AgentContainer.NAME + " is reserved for the agent");
     }
     return wish.registration().flatMap(registration -> RegisteredPort.of(spec(), registration.port(), problems::add));
   }
@@ -255,21 +248,6 @@ public final class Injection {
     String authority = Names.authority(cluster.getMetadata().getName(), Names.Plane.CLIENT);
     return tls.on() && tls.clientAuth() == TlsSpec.ClientAuth.REQUIRED && tls.mode() != TlsSpec.Mode.MANAGED
         && cluster.known().certificates().stream().noneMatch(certificate -> certificate.name().equals(authority));
-  }
-
-  /** Whether the pod has an agent that presents no client certificate. */
-  public static boolean hasAgentWithoutCertificate(Pod pod) {
-    return hasAgentWithout(pod, "--cert=");
-  }
-
-  /** Whether the pod has an agent that cannot log in with a password. */
-  public static boolean hasAgentWithoutPassword(Pod pod) {
-    return hasAgentWithout(pod, "--user=");
-  }
-
-  private static boolean hasAgentWithout(Pod pod, String option) {
-    return pod.getSpec().getInitContainers().stream()
-        .anyMatch(container -> container.getName().equals(Sidecar.CONTAINER) && container.getArgs().stream().noneMatch(argument -> argument.startsWith(option)));
   }
 
   private Outcome patch(Sidecar sidecar) {

@@ -9,6 +9,7 @@ import io.kvorum.operator.dns.ClusterDns;
 import io.kvorum.operator.dns.IpAddresses;
 import io.kvorum.operator.inject.Outcome.Operation;
 import io.kvorum.operator.shared.keys.InjectionKeys;
+import io.kvorum.operator.workload.AgentContainer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -205,7 +206,7 @@ record PodResolver(List<String> upstreams, PodDNSConfig config) {
         spec.getDnsConfig() == null ? List.of() : spec.getDnsConfig().getNameservers();
     Optional<List<String>> upstreams =
         spec.getInitContainers().stream()
-            .filter(container -> container.getName().equals(Sidecar.CONTAINER))
+            .filter(container -> container.getName().equals(AgentContainer.NAME))
             .flatMap(agent -> agent.getArgs().stream())
             .filter(argument -> argument.startsWith(FORWARD))
             .findFirst()
@@ -214,7 +215,7 @@ record PodResolver(List<String> upstreams, PodDNSConfig config) {
       return Optional.empty();
     }
     Container first = spec.getInitContainers().getFirst();
-    boolean agentFirst = first.getName().equals(Sidecar.CONTAINER);
+    boolean agentFirst = first.getName().equals(AgentContainer.NAME);
     boolean hasFallback = nameservers.size() > 1;
     if (ServiceMesh.capturesForwardedQueries(spec, hasFallback || !agentFirst)) {
       warnings.accept(InjectionKeys.DNS + " is ignored, because " + LOOP);

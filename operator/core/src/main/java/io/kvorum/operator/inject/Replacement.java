@@ -15,7 +15,7 @@ import io.fabric8.kubernetes.api.model.batch.v1.PodFailurePolicyRule;
 import java.util.Objects;
 
 /** What a pod's controller would do after the pod's eviction. */
-sealed interface Replacement {
+public sealed interface Replacement {
   /** The default of a Job's {@code spec.backoffLimit}. */
   int BACKOFF_LIMIT = 6;
 

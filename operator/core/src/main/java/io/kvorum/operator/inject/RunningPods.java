@@ -17,6 +17,7 @@ import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.kvorum.operator.desired.KubernetesJson;
 import io.kvorum.operator.shared.keys.InjectionKeys;
+import io.kvorum.operator.workload.AgentContainer;
 import io.kvorum.operator.workload.CredentialChoice;
 import io.kvorum.operator.workload.Declaration;
 import io.kvorum.operator.workload.ServedTemplates;
@@ -73,7 +74,7 @@ public final class RunningPods {
 
   /** A Job and a ReplicaSet replace no pod because of its template, and need not have a hash. */
   private static boolean sharesTemplate(Pod other, OwnerReference controller) {
-    return Injection.present(other)
+    return AgentContainer.isIn(other)
         && (isJob(controller) || controller.getKind().equals("ReplicaSet"));
   }
 
@@ -86,7 +87,7 @@ public final class RunningPods {
                 asked ->
                     CredentialChoice.of(pod, asked, facts::agentSecret, _ -> Optional.empty())
                         .secret());
-    return ServedTemplates.of(secret, others.stream().filter(Injection::present).toList());
+    return ServedTemplates.of(secret, others.stream().filter(AgentContainer::isIn).toList());
   }
 
   /** Returns whether the workload has a pod to lose to this one, whose template is no rollback. */
@@ -127,7 +128,7 @@ public final class RunningPods {
   }
 
   private static boolean lacksAgent(Pod pod) {
-    return asksForAgent(pod) && !Injection.present(pod);
+    return asksForAgent(pod) && !AgentContainer.isIn(pod);
   }
 
   static boolean asksForAgent(Pod pod) {

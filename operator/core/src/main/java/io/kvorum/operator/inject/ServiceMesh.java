@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodSpec;
 import io.fabric8.kubernetes.api.model.Probe;
 import io.kvorum.operator.inject.Outcome.Operation;
+import io.kvorum.operator.workload.AgentContainer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -110,7 +111,7 @@ record ServiceMesh(List<Operation> operations, Map<String, String> annotations) 
    * It does not affect the application's probes, which Istio has already changed.
    */
   private void restoreProbes(PodSpec spec, int port) {
-    OptionalInt index = indexOf(spec, Sidecar.CONTAINER);
+    OptionalInt index = indexOf(spec, AgentContainer.NAME);
     if (index.isEmpty()) {
       return;
     }

@@ -28,8 +28,9 @@ import io.kvorum.operator.desired.Images;
 import io.kvorum.operator.desired.MemberPod;
 import io.kvorum.operator.desired.PodConfig;
 import io.kvorum.operator.desired.Secrets;
-import io.kvorum.operator.plan.WriteRefusal;
+import io.kvorum.operator.plan.RefusedWrites;
 import io.kvorum.operator.shared.keys.InjectionKeys;
+import io.kvorum.operator.workload.AgentContainer;
 import io.kvorum.operator.workload.AgentSecret;
 import io.kvorum.operator.workload.Workload;
 import java.util.ArrayList;
@@ -53,12 +54,9 @@ import java.util.stream.Collectors;
 record Sidecar(
     KvorumCluster cluster, Defaults defaults, Workload workload, Wish wish, int probePort, ResourceRequirements resources, SecurityContext security,
     Set<Long> callers, List<String> storage, AgentDns dns, List<String> registration, boolean versioned, String hookPassword) {
-  /** Name of the container. */
-  static final String CONTAINER = "kvorum-agent";
-
-  static final String CREDENTIALS = CONTAINER + "-credentials";
-  static final String DATA = CONTAINER + "-data";
-  static final String LABEL = CONTAINER + "-label";
+  static final String CREDENTIALS = AgentContainer.NAME + "-credentials";
+  static final String DATA = AgentContainer.NAME + "-data";
+  static final String LABEL = AgentContainer.NAME + "-label";
   static final String ZONE_LABEL = "topology.kubernetes.io/zone";
   static final String VERSION_LABEL = "app.kubernetes.io/version";
   static final String LIVE = "/livez";
@@ -86,13 +84,13 @@ record Sidecar(
 
   Container container() {
     return new ContainerBuilder()
-        .withName(CONTAINER)
+        .withName(AgentContainer.NAME)
         .withImage(Images.ofAgents(cluster, defaults))
         .withImagePullPolicy(MemberPod.pullPolicy(cluster.getSpec()))
         .withRestartPolicy("Always")
         .withArgs(arguments())
         .withEnv(environment())
-        .withPorts(port(CONTAINER, wish.port()), port(PROBE_PORT, probePort))
+        .withPorts(port(AgentContainer.NAME, wish.port()), port(PROBE_PORT, probePort))
         .withResources(resources)
         .withSecurityContext(security)
         // The application waits for this probe, so it must not depend on the cluster. Ten minutes at a request of 50m are 30 CPU seconds.
@@ -132,7 +130,7 @@ record Sidecar(
   }
 
   private boolean refusesWrites() {
-    return cluster.readOnlyStandby() || cluster.known().condition("Degraded").filter(degraded -> WriteRefusal.isReason(degraded.reason())).isPresent();
+    return cluster.readOnlyStandby() || cluster.known().condition("Degraded").filter(degraded -> RefusedWrites.isReason(degraded.reason())).isPresent();
   }
 
   /** A pod without keys of its own needs only the last known records, or only its first registration. */

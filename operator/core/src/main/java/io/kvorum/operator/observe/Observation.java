@@ -1,5 +1,6 @@
 package io.kvorum.operator.observe;
 
+import io.kvorum.operator.certificates.Authority.Phase;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumCluster;
@@ -314,13 +315,6 @@ public record Observation(
       certificates = List.copyOf(certificates);
     }
 
-    /** Phases of a rotation of the certificate authority, each confirmed by every member's fingerprints before the next. */
-    public enum Phase {
-      STABLE,
-      TRUST_BOTH,
-      REISSUE_LEAVES,
-      DROP_OLD
-    }
   }
 
   /** A certificate's name and end. */

@@ -34,16 +34,4 @@ public final class Unsupported {
             text.formatted(
                 resource.getKind(), resource.getMetadata().getName(), String.join(", ", paths)));
   }
-
-  /** Returns why the cluster must be left alone. Its other unknown fields only reject the spec. */
-  public static Optional<String> freezing(Observation seen) {
-    var action = seen.cluster().known().currentAction();
-    String running = action == null ? "" : action.operation();
-    Stream<KvorumResource<?, ?>> parts =
-        Stream.concat(
-            seen.members().stream(),
-            seen.operations().stream().filter(one -> one.getMetadata().getName().equals(running)));
-    String fields = seen.cluster().isMarkedForDeletion() ? ".*" : "spec.storage.retention.*";
-    return in(seen.cluster(), fields).or(() -> parts.flatMap(one -> in(one).stream()).findFirst());
-  }
 }

@@ -1,10 +1,10 @@
 package io.kvorum.operator.plan;
 
 import io.kvorum.operator.backup.BackupAction;
+import io.kvorum.operator.certificates.Authority;
 import io.kvorum.operator.crd.KvorumMemberSpec.JoinMode;
 import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.desired.SeedRestore;
-import io.kvorum.operator.observe.Observation.Certificates;
 import io.kvorum.operator.quota.QuotaChange;
 import java.util.List;
 import java.util.Optional;
@@ -117,7 +117,7 @@ public sealed interface Action {
   }
 
   /** Starts a rotation: of the CA with TRUST_BOTH, and of the leaves alone with REISSUE_LEAVES. */
-  record RotateCertificates(Certificates.Phase phase) implements Action {}
+  record RotateCertificates(Authority.Phase phase) implements Action {}
 
   /**
    * Reads what is left in the data directory of a member whose pod is gone; the answer is a {@link

@@ -4,7 +4,6 @@ import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumMemberStatusBuilder;
 import io.kvorum.operator.event.EventReason;
-import io.kvorum.operator.plan.StorageHealth.State;
 import java.util.Arrays;
 import java.util.Optional;
 
@@ -72,7 +71,7 @@ public final class HealthEvents {
       return;
     }
     boolean refusedBefore =
-        Arrays.stream(State.values())
+        Arrays.stream(StorageState.values())
             .anyMatch(state -> state.refusesWrites() && StorageHealth.was(situation, state));
     if (refusedBefore && !now.state().refusesWrites()) {
       draft.event(
@@ -98,9 +97,9 @@ public final class HealthEvents {
   }
 
   private static void heap(Situation situation, Draft draft) {
-    boolean known = situation.status().reason("Degraded").equals(WriteRefusal.MEMORY);
+    boolean known = situation.status().reason("Degraded").equals(RefusedWrites.MEMORY);
     WriteRefusal.of(situation)
-        .filter(refusal -> !known && refusal.reason().equals(WriteRefusal.MEMORY))
+        .filter(refusal -> !known && refusal.reason().equals(RefusedWrites.MEMORY))
         .ifPresent(
             refusal -> draft.event(EventReason.MEMORY_QUOTA_EXCEEDED, "", refusal.message()));
   }

@@ -5,9 +5,6 @@ import java.util.List;
 
 /** Determines which members a rolling update must still restart. */
 public final class Rollout {
-  /** The maximum number of clusters in a rolling update at the same time. */
-  public static final int CLUSTERS_AT_ONCE = 5;
-
   private Rollout() {}
 
   /** Whether the member's pod template is outdated, or its volume needs a restart to grow. */

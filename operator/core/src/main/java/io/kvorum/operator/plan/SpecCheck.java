@@ -2,7 +2,9 @@ package io.kvorum.operator.plan;
 
 import io.kvorum.operator.crd.AutoCompactionSpec;
 import io.kvorum.operator.crd.KvorumClusterSpec;
+import io.kvorum.operator.crd.KvorumResource;
 import io.kvorum.operator.desired.ConfigOptions;
+import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.Unsupported;
 import java.util.List;
 import java.util.Optional;
@@ -86,6 +88,18 @@ public final class SpecCheck {
         .findFirst()
         .or(() -> Rollback.levelRefusal(situation, wanted))
         .or(() -> Rollback.reasonToWait(situation, wanted));
+  }
+
+  /** Returns why the cluster must be left alone. Its other unknown fields only reject the spec. */
+  public static Optional<String> freezing(Observation seen) {
+    var action = seen.cluster().known().currentAction();
+    String running = action == null ? "" : action.operation();
+    Stream<KvorumResource<?, ?>> parts =
+        Stream.concat(
+            seen.members().stream(),
+            seen.operations().stream().filter(one -> one.getMetadata().getName().equals(running)));
+    String fields = seen.cluster().isMarkedForDeletion() ? ".*" : "spec.storage.retention.*";
+    return Unsupported.in(seen.cluster(), fields).or(() -> parts.flatMap(one -> Unsupported.in(one).stream()).findFirst());
   }
 
   /** Whether members can take their configuration file. A name that they pass over does not keep them from the rest. */

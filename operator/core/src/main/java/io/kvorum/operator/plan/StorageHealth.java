@@ -1,6 +1,5 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.Sizes;
 import io.kvorum.operator.desired.AdvisedCommand;
 import io.kvorum.operator.observe.StoreState.ActiveAlarm;
@@ -17,7 +16,7 @@ import java.util.stream.Collectors;
  * <p>A full volume and a reached quota raise the same NOSPACE alarm, and the alarm outlasts both.
  * So the cause is derived from the sizes that the members report.
  */
-public record StorageHealth(State state, String message) {
+public record StorageHealth(StorageState state, String message) {
   /** A volume is nearly full when less than this share of it is free above the reserve. */
   private static final int NEARLY_FULL_PERCENT = 10;
 
@@ -26,35 +25,6 @@ public record StorageHealth(State state, String message) {
 
   /** So many revisions are a long history even after a restore, which skips a billion of them. */
   private static final long LONG_HISTORY = 1_000_000;
-
-  /** The states, worst first. */
-  public enum State {
-    VOLUME_FULL,
-    QUOTA_EXCEEDED,
-    /** The volume was full and has room again, but the alarm is still raised. */
-    VOLUME_RELIEVED,
-    /** The alarm is raised, although no volume and no quota is full. */
-    NO_SPACE_ALARM,
-    STORAGE_CLASS_NOT_FOUND,
-    RESIZE_FAILED,
-    /** A member has stopped replicating for lack of space, while a quorum keeps writing. */
-    MEMBER_VOLUME_FULL,
-    VOLUME_NEARLY_FULL,
-    /** The database is near its quota. */
-    DISK_NEARLY_FULL,
-    HISTORY_NOT_COMPACTED,
-    ENOUGH_SPACE;
-
-    /** Returns the reason of the condition. */
-    public String reason() {
-      return Api.word(this == VOLUME_RELIEVED ? VOLUME_FULL : this);
-    }
-
-    /** Whether the NOSPACE alarm is raised. */
-    public boolean refusesWrites() {
-      return compareTo(NO_SPACE_ALARM) <= 0;
-    }
-  }
 
   /** Evaluates what the members reported in this reconcile. */
   public static StorageHealth of(Situation situation) {
@@ -70,7 +40,7 @@ public record StorageHealth(State state, String message) {
   }
 
   /** Whether the last status gave this state's reason. */
-  public static boolean was(Situation situation, State state) {
+  public static boolean was(Situation situation, StorageState state) {
     return situation
         .status()
         .condition("StorageHealthy")
@@ -110,33 +80,33 @@ public record StorageHealth(State state, String message) {
     }
     if (!full.isEmpty()) {
       return new StorageHealth(
-          State.VOLUME_FULL,
+          StorageState.VOLUME_FULL,
           "writes are refused, because " + volumes(full, "full") + "; " + enlarge(situation));
     }
     boolean allKnown =
         situation.voters().stream()
             .allMatch(voter -> voter.answer().flatMap(MemberAnswer::capacity).isPresent());
-    if (!allKnown && !nearQuota(situation) && was(situation, State.VOLUME_FULL)) {
+    if (!allKnown && !nearQuota(situation) && was(situation, StorageState.VOLUME_FULL)) {
       // The member with the full volume may be the one that does not answer.
       return new StorageHealth(
-          State.VOLUME_FULL,
+          StorageState.VOLUME_FULL,
           situation.status().condition("StorageHealthy").orElseThrow().message());
     }
     if (nearQuota(situation) || answers(situation, capacity -> true).isEmpty()) {
       return new StorageHealth(
-          State.QUOTA_EXCEEDED,
+          StorageState.QUOTA_EXCEEDED,
           "writes are refused, because the database has reached its quota of "
               + Sizes.text(situation.spec().effectiveQuota())
               + "; raise spec.quotaBytes, or delete keys and compact; then run "
               + AdvisedCommand.disarm(situation.cluster()));
     }
-    return was(situation, State.VOLUME_FULL)
+    return was(situation, StorageState.VOLUME_FULL)
         ? new StorageHealth(
-            State.VOLUME_RELIEVED,
+            StorageState.VOLUME_RELIEVED,
             "writes are refused until the operator has disarmed the NOSPACE alarm; the volumes have"
                 + " room again, so wait")
         : new StorageHealth(
-            State.NO_SPACE_ALARM,
+            StorageState.NO_SPACE_ALARM,
             "writes are refused, because the NOSPACE alarm is still raised; the members that"
                 + " respond have free space, so run "
                 + AdvisedCommand.disarm(situation.cluster()));
@@ -145,11 +115,11 @@ public record StorageHealth(State state, String message) {
   private static StorageHealth writable(Situation situation) {
     if (situation.facts().storageClassMissing()
         && situation.members().stream().anyMatch(MemberView::otherStorageClass)) {
-      return new StorageHealth(State.STORAGE_CLASS_NOT_FOUND, missingClass(situation));
+      return new StorageHealth(StorageState.STORAGE_CLASS_NOT_FOUND, missingClass(situation));
     }
     Optional<String> stuck = resizeProblem(situation);
     if (stuck.isPresent()) {
-      return new StorageHealth(State.RESIZE_FAILED, stuck.get());
+      return new StorageHealth(StorageState.RESIZE_FAILED, stuck.get());
     }
     List<MemberAnswer> stopped =
         answers(situation).stream()
@@ -157,30 +127,31 @@ public record StorageHealth(State state, String message) {
             .toList();
     if (!stopped.isEmpty()) {
       return new StorageHealth(
-          State.MEMBER_VOLUME_FULL,
+          StorageState.MEMBER_VOLUME_FULL,
           "only the other members accept writes, because "
               + volumes(stopped, "full")
               + "; free space on it, or raise spec.storage.size");
     }
     int percent =
-        was(situation, State.VOLUME_NEARLY_FULL) ? RECOVERED_PERCENT : NEARLY_FULL_PERCENT;
+        was(situation, StorageState.VOLUME_NEARLY_FULL) ? RECOVERED_PERCENT : NEARLY_FULL_PERCENT;
     List<MemberAnswer> tight = answers(situation, capacity -> below(situation, capacity, percent));
     if (!tight.isEmpty()) {
       return new StorageHealth(
-          State.VOLUME_NEARLY_FULL, volumes(tight, "nearly full") + "; " + enlarge(situation));
+          StorageState.VOLUME_NEARLY_FULL,
+          volumes(tight, "nearly full") + "; " + enlarge(situation));
     }
     if (!nearQuota(situation) && historyOnlyGrows(situation)) {
       return new StorageHealth(
-          State.HISTORY_NOT_COMPACTED,
+          StorageState.HISTORY_NOT_COMPACTED,
           "the database uses half of its space, and nothing compacts its history, so it will fill"
               + " up; set spec.autoCompaction, for example to {retention: 1h}");
     }
     return nearQuota(situation)
         ? new StorageHealth(
-            State.DISK_NEARLY_FULL,
+            StorageState.DISK_NEARLY_FULL,
             "the database uses more than 90 % of its quota; raise spec.quotaBytes, or delete keys"
                 + " and compact")
-        : new StorageHealth(State.ENOUGH_SPACE, "");
+        : new StorageHealth(StorageState.ENOUGH_SPACE, "");
   }
 
   /** A client such as kube-apiserver may compact, which shows in the compacted revision. */

@@ -3,7 +3,6 @@ package io.kvorum.operator.plan;
 import io.kvorum.operator.observe.StoreState.ActiveAlarm;
 import io.kvorum.operator.observe.StoreState.Capacity;
 import io.kvorum.operator.observe.StoreState.MemberAnswer;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -13,20 +12,6 @@ import java.util.Optional;
  * @param reason of the conditions Ready and Degraded
  */
 public record WriteRefusal(String reason, String message) {
-  /** The reason while a CORRUPT alarm is raised. */
-  public static final String CORRUPT = "CorruptAlarm";
-
-  /** The reason while keys and leases fill their share of a member's heap. */
-  public static final String MEMORY = "MemoryQuotaExceeded";
-
-  /** Whether this reason of the condition Ready says that writes are refused. */
-  public static boolean isReason(String reason) {
-    return reason.equals(CORRUPT)
-        || reason.equals(MEMORY)
-        || Arrays.stream(StorageHealth.State.values())
-            .anyMatch(state -> state.refusesWrites() && state.reason().equals(reason));
-  }
-
   /** Returns the refusal, or empty if the cluster accepts writes. */
   public static Optional<WriteRefusal> of(Situation situation) {
     if (situation.observation().store().alarms().stream()
@@ -36,7 +21,7 @@ public record WriteRefusal(String reason, String message) {
       String who = damaged.isEmpty() ? "a former member" : String.join(", ", damaged);
       return Optional.of(
           new WriteRefusal(
-              CORRUPT,
+              RefusedWrites.CORRUPT,
               "reads and writes are refused, because the CORRUPT alarm is raised for " + who));
     }
     StorageHealth storage = StorageHealth.of(situation);
@@ -58,7 +43,7 @@ public record WriteRefusal(String reason, String message) {
         ? Optional.empty()
         : Optional.of(
             new WriteRefusal(
-                MEMORY,
+                RefusedWrites.MEMORY,
                 "writes are refused, because keys and leases fill half of the heap of "
                     + String.join(", ", full)
                     + "; raise spec.resources.limits.memory, or delete keys and compact"));

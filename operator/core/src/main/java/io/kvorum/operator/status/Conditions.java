@@ -1,5 +1,6 @@
 package io.kvorum.operator.status;
 
+import io.kvorum.operator.certificates.Authority;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.Condition.Status;
@@ -22,11 +23,13 @@ import io.kvorum.operator.plan.MemberRepairs;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan;
 import io.kvorum.operator.plan.Plan.Reason;
+import io.kvorum.operator.plan.RefusedWrites;
 import io.kvorum.operator.plan.Rollback;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.SpecCheck;
 import io.kvorum.operator.plan.StandbyFacts;
 import io.kvorum.operator.plan.StorageHealth;
+import io.kvorum.operator.plan.StorageState;
 import io.kvorum.operator.plan.VolumeHealth;
 import io.kvorum.operator.plan.WriteRefusal;
 import io.kvorum.operator.plan.rung.Authentication;
@@ -351,11 +354,11 @@ final class Conditions {
   private void storage() {
     Optional<Condition> before = situation.status().condition("StorageHealthy");
     StorageHealth health = StorageHealth.of(situation);
-    if (situation.observation().store().answers().isEmpty() && before.isPresent() && health.state() == StorageHealth.State.ENOUGH_SPACE) {
+    if (situation.observation().store().answers().isEmpty() && before.isPresent() && health.state() == StorageState.ENOUGH_SPACE) {
       // No member reports its sizes and alarms, so what was known last still holds.
       set("StorageHealthy", before.get().status(), before.get().reason(), before.get().message());
     } else {
-      set("StorageHealthy", health.state() == StorageHealth.State.ENOUGH_SPACE ? Status.TRUE : Status.FALSE, health.state().reason(), health.message());
+      set("StorageHealthy", health.state() == StorageState.ENOUGH_SPACE ? Status.TRUE : Status.FALSE, health.state().reason(), health.message());
     }
   }
 
@@ -372,7 +375,7 @@ final class Conditions {
         certificates.certificates().stream().filter(one -> one.notAfter().isBefore(now.plus(EXPIRES_SOON))).map(one -> one.name()).findFirst();
     TrustProgress progress = certificates.progress();
     String obstacles = joined(progress.problem(), progress.waitingFor());
-    if (certificates.phase() != Certificates.Phase.STABLE) {
+    if (certificates.phase() != Authority.Phase.STABLE) {
       set(CertificatePhases.ROTATING, Status.TRUE, Api.word(certificates.phase()), "");
     }
     if (expired.isPresent()) {
@@ -381,7 +384,7 @@ final class Conditions {
       set("CertificatesValid", Status.FALSE, "SourceUnusable", obstacles);
     } else if (soon.isPresent()) {
       set("CertificatesValid", Status.FALSE, "ExpiringSoon", joined(soon.get(), obstacles));
-    } else if (certificates.phase() != Certificates.Phase.STABLE) {
+    } else if (certificates.phase() != Authority.Phase.STABLE) {
       set("CertificatesValid", Status.TRUE, CertificatePhases.IN_PROGRESS, joined(CertificatePhases.describe(certificates.phase()), obstacles));
     } else if (!obstacles.isEmpty()) {
       set("CertificatesValid", Status.TRUE, "WaitingForIssuer", obstacles);
@@ -470,7 +473,7 @@ final class Conditions {
       return "";
     }
     boolean mending = plan.progress().reason() == Reason.RELIEVING_QUOTA || plan.progress().reason() == Reason.RESIZING_VOLUMES;
-    String refused = WriteRefusal.of(situation).filter(refusal -> !mending && !refusal.reason().equals(WriteRefusal.CORRUPT)).map(WriteRefusal::message).orElse("");
+    String refused = WriteRefusal.of(situation).filter(refusal -> !mending && !refusal.reason().equals(RefusedWrites.CORRUPT)).map(WriteRefusal::message).orElse("");
     return joined(joined(refused, failedRepairs()), MemberDiagnosis.of(situation, situation.members().stream()
         .filter(member -> MemberDiagnosis.unreachable(situation, member) || crashLoopsForMemory(member) || (expected() && member.refusesData())).toList()));
   }

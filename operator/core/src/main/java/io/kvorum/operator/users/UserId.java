@@ -1,7 +1,7 @@
 package io.kvorum.operator.users;
 
 import io.kvorum.operator.crd.KvorumUser;
-import io.kvorum.operator.desired.ServerOptions;
+import io.kvorum.operator.desired.Digest;
 import io.kvorum.operator.workload.Account;
 import io.kvorum.operator.workload.Users;
 import java.util.Comparator;
@@ -58,27 +58,27 @@ public record UserId(String otherNamespace, String name) {
    * A new username. It ends with a checksum of this id, so that it is recognised without its role,
    * and so that a name that somebody wrote into the Secret is not mistaken for it.
    */
-  String generate(String random) {
+  public String generate(String random) {
     String start = name + "-" + random;
-    return start + ServerOptions.sha256(otherNamespace + ":" + start).substring(0, CHECK_DIGITS);
+    return start + Digest.sha256(otherNamespace + ":" + start).substring(0, CHECK_DIGITS);
   }
 
   /** Whether {@link #generate} made this username. */
-  boolean generated(String username) {
+  public boolean generated(String username) {
     int from = name.length() + 1;
     return username.length() == from + RANDOM_DIGITS + CHECK_DIGITS
         && username.equals(generate(username.substring(from, from + RANDOM_DIGITS)));
   }
 
   /** Whether the role of another KvorumUser says that the username is that one's. */
-  boolean claimedByAnother(String username, Users store) {
+  public boolean claimedByAnother(String username, Users store) {
     return store.roles().keySet().stream()
         .filter(role -> Account.userOfRole(role).equals(username))
         .anyMatch(role -> ofRole(role).filter(owner -> !owner.equals(this)).isPresent());
   }
 
   /** The accounts of which the store has the user, the role or both. */
-  List<Account> accounts(Users store) {
+  public List<Account> accounts(Users store) {
     return Stream.concat(
             store.roles().keySet().stream()
                 .filter(role -> ofRole(role).equals(Optional.of(this)))

@@ -14,12 +14,15 @@ import java.util.stream.Stream;
  * an interrupted change is always found again.
  */
 public record Account(String user, String role) {
+  /** Beginning of the names of all users and roles that are made for workloads. */
+  public static final String AGENT_PREFIX = "agent:";
+
   /** Beginning of the roles of KvorumUsers. These end with a colon and the username. */
   public static final String KVORUM_USER_ROLE = "kvorumuser:";
 
   /** Whether the operator manages the role with this name. */
   public static boolean isManagedRole(String role) {
-    return role.startsWith(Workload.USER_PREFIX) || role.startsWith(KVORUM_USER_ROLE);
+    return role.startsWith(AGENT_PREFIX) || role.startsWith(KVORUM_USER_ROLE);
   }
 
   /** The user that a managed role was created for. */

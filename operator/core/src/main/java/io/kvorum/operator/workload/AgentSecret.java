@@ -6,11 +6,11 @@ import io.kvorum.operator.certificates.KeyPairPem;
 import io.kvorum.operator.certificates.Leaf;
 import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.crd.TlsSpec;
+import io.kvorum.operator.desired.ClusterRef;
+import io.kvorum.operator.desired.Digest;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Secrets;
-import io.kvorum.operator.desired.ServerOptions;
 import io.kvorum.operator.shared.keys.UserKeys;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -115,7 +115,7 @@ public final class AgentSecret {
     if (annotations == null || !annotations.containsKey(UserKeys.WORKLOAD.name())) {
       return Optional.empty();
     }
-    return Workload.ofUser(Workload.USER_PREFIX + secret.getMetadata().getNamespace() + ":" + annotations.get(UserKeys.WORKLOAD.name()))
+    return Workload.ofUser(Account.AGENT_PREFIX + secret.getMetadata().getNamespace() + ":" + annotations.get(UserKeys.WORKLOAD.name()))
         .filter(workload -> workload.secret().equals(secret.getMetadata().getName()));
   }
 
@@ -130,7 +130,7 @@ public final class AgentSecret {
       return new Leaf("", List.of(), List.of());
     }
     String user = workload.user();
-    String name = user.length() <= COMMON_NAME ? user : Workload.USER_PREFIX + ServerOptions.sha256(user).substring(0, HASH);
+    String name = user.length() <= COMMON_NAME ? user : Account.AGENT_PREFIX + Digest.sha256(user).substring(0, HASH);
     return new Leaf(name, List.of(), List.of());
   }
 }

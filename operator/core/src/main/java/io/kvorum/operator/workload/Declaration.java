@@ -1,6 +1,7 @@
 package io.kvorum.operator.workload;
 
 import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.shared.keys.InjectionKeys;
 import java.util.Map;
 import java.util.Optional;
@@ -18,14 +19,6 @@ import java.util.TreeSet;
 public record Declaration(String namespace, ClusterRef cluster, Set<String> prefixes, String service) {
   public Declaration {
     prefixes = Set.copyOf(prefixes);
-  }
-
-  /** Which cluster. */
-  public record ClusterRef(String namespace, String name) {
-    @Override
-    public String toString() {
-      return namespace + "/" + name;
-    }
   }
 
   /** Of a pod in this namespace, or of a template that makes pods there; empty without the label. */

@@ -17,9 +17,6 @@ import java.util.regex.Pattern;
  * @param scope see {@link WorkloadScope}; empty for the plain names
  */
 public record Workload(String namespace, String name, String scope) {
-  /** Beginning of the names of all users and roles that are made for workloads. */
-  public static final String USER_PREFIX = "agent:";
-
   /** Names that Kubernetes has; what people call users by hand may be anything. */
   private static final Pattern NAME = Pattern.compile("[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?");
 
@@ -65,10 +62,10 @@ public record Workload(String namespace, String name, String scope) {
 
   /** The workload whose user this is; empty for any other user. */
   public static Optional<Workload> ofUser(String user) {
-    if (!user.startsWith(USER_PREFIX)) {
+    if (!user.startsWith(Account.AGENT_PREFIX)) {
       return Optional.empty();
     }
-    String[] parts = user.substring(USER_PREFIX.length()).split(":", -1);
+    String[] parts = user.substring(Account.AGENT_PREFIX.length()).split(":", -1);
     String scope = parts.length == 3 ? parts[2] : "";
     boolean valid = (parts.length == 2 || WorkloadScope.isValid(scope)) && NAME.matcher(parts[0]).matches() && NAME.matcher(parts[1]).matches();
     return valid ? Optional.of(new Workload(parts[0], parts[1], scope)) : Optional.empty();
@@ -76,10 +73,10 @@ public record Workload(String namespace, String name, String scope) {
 
   /** Its user, and the role that is this user's alone: {@code agent:NAMESPACE:NAME[:SCOPE]}. */
   public String user() {
-    return USER_PREFIX + namespace + ":" + scopedName();
+    return Account.AGENT_PREFIX + namespace + ":" + scopedName();
   }
 
-  String scopedName() {
+  public String scopedName() {
     return scope.isEmpty() ? name : name + ":" + scope;
   }
 

@@ -1,7 +1,7 @@
 package io.kvorum.operator.workload;
 
 import io.kvorum.operator.crd.InjectionSpec;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
+import io.kvorum.operator.desired.ClusterRef;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

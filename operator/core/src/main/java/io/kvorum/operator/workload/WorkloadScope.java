@@ -1,8 +1,8 @@
 package io.kvorum.operator.workload;
 
 import io.fabric8.kubernetes.api.model.Pod;
-import io.kvorum.operator.desired.ServerOptions;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
+import io.kvorum.operator.desired.ClusterRef;
+import io.kvorum.operator.desired.Digest;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -31,7 +31,7 @@ public enum WorkloadScope {
   }
 
   Workload workload(String namespace, String name, ClusterRef cluster) {
-    String hash = ServerOptions.sha256(cluster.toString()).substring(0, 8);
+    String hash = Digest.sha256(cluster.toString()).substring(0, 8);
     return new Workload(namespace, name, name().toLowerCase(Locale.ROOT) + "-" + hash);
   }
 

@@ -23,13 +23,13 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /** A namespace with a cluster "c", its backups and schedules, and Jobs that end as a test says. Carries plans out in the order that they ask for. */
-final class World {
+public final class World {
   static final Instant START = Instant.parse("2026-06-01T00:00:00Z");
   static final String ID = "c1";
 
-  final KvorumCluster cluster = new KvorumCluster();
-  final Map<String, KvorumBackup> backups = new TreeMap<>();
-  final Map<String, KvorumBackupSchedule> schedules = new TreeMap<>();
+  public final KvorumCluster cluster = new KvorumCluster();
+  public final Map<String, KvorumBackup> backups = new TreeMap<>();
+  public final Map<String, KvorumBackupSchedule> schedules = new TreeMap<>();
   final Map<String, Map<String, JobState>> jobs = new HashMap<>();
   final List<BackupAction> actions = new ArrayList<>();
   final List<PlannedEvent> events = new ArrayList<>();
@@ -42,12 +42,12 @@ final class World {
   String listing = "{\"ok\":true,\"backups\":[]}";
 
   int listings;
-  Instant now = START;
-  boolean clusterExists = true;
+  public Instant now = START;
+  public boolean clusterExists = true;
   boolean namespaceEnds;
   private int serial;
 
-  World() {
+  public World() {
     cluster.setMetadata(new ObjectMetaBuilder().withName("c").withUid("u").withGeneration(1L).withCreationTimestamp("2026-01-01T00:00:00Z").build());
     cluster.setSpec(Specs.with(Specs.with(Specs.base(), "version", "0.4.0"), "backup", Map.of("destination", Map.of("s3", Map.of("bucket", "b", "prefix", "/p/")))));
     members("c-0 LEADER 0", "c-1 VOTER 7", "c-2 VOTER 3");
@@ -79,7 +79,7 @@ final class World {
     return this;
   }
 
-  KvorumBackup backup(String name, Map<String, Object> spec) {
+  public KvorumBackup backup(String name, Map<String, Object> spec) {
     Map<String, Object> fields = new HashMap<>(Map.of("clusterRef", "c"));
     fields.putAll(spec);
     return add(name, Specs.of(fields, KvorumBackupSpec.class), Map.of());
@@ -97,7 +97,7 @@ final class World {
     return Instant.ofEpochSecond(moment.getEpochSecond()).toString();
   }
 
-  KvorumBackupSchedule schedule(String name, Map<String, Object> spec) {
+  public KvorumBackupSchedule schedule(String name, Map<String, Object> spec) {
     KvorumBackupSchedule schedule = new KvorumBackupSchedule();
     schedule.setMetadata(new ObjectMetaBuilder().withName(name).withGeneration(1L).withCreationTimestamp(whole(now)).build());
     Map<String, Object> fields = new HashMap<>(Map.of("clusterRef", "c", "retention", Map.of("keepLast", 3)));
@@ -111,13 +111,13 @@ final class World {
     return backups.get(backup).known();
   }
 
-  World later(Duration time) {
+  public World later(Duration time) {
     now = now.plus(time);
     return this;
   }
 
   /** One pass over a backup, after the passes that list its repository. */
-  BackupPlan pass(String name) {
+  public BackupPlan pass(String name) {
     BackupPlan plan = write(name);
     if (listing != null && plan.action().orElse(null) instanceof BackupAction.CreateJob list && list.kind() == Kind.LIST) {
       listings++;
@@ -154,7 +154,7 @@ final class World {
   }
 
   /** One pass over a schedule; @param crash the operator dies between the action and the status */
-  SchedulePlan passSchedule(String name, boolean crash) {
+  public SchedulePlan passSchedule(String name, boolean crash) {
     SchedulePlan plan = new SchedulePlanner().plan(new ScheduleObservation(
         now, schedules.get(name), clusterExists ? Optional.of(cluster) : Optional.empty(), List.copyOf(backups.values()), List.copyOf(schedules.values())));
     plan.action().ifPresent(action -> carryOut(action, ""));
@@ -203,7 +203,7 @@ final class World {
   }
 
   /** The Job under way goes on to this phase. */
-  void job(String backup, JobState.Phase phase, String result, String message) {
+  public void job(String backup, JobState.Phase phase, String result, String message) {
     String name = status(backup).job();
     JobState job = jobs.get(backup).get(name);
     jobs.get(backup).put(name, new JobState(name, job.kind(), phase, JobResult.parse(result), message));
@@ -227,7 +227,7 @@ final class World {
   }
 
   /** Takes it from the beginning to Completed or Verified. @param previous name of the backup that a delta builds on, empty for a full one */
-  KvorumBackup complete(String name, String type, long revision, String previous) {
+  public KvorumBackup complete(String name, String type, long revision, String previous) {
     later(Duration.ofSeconds(3));
     pass(name);
     String before = previous.isEmpty() ? "" : status(previous).artefact().id();

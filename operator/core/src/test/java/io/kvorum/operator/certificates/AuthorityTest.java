@@ -3,7 +3,7 @@ package io.kvorum.operator.certificates;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.operator.observe.Observation.Certificates.Phase;
+import io.kvorum.operator.certificates.Authority.Phase;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.security.KeyStore;

@@ -51,7 +51,7 @@ class BackupJobTest {
   private static BackupJob.Run run(BackupJob.Kind kind, BackupStorage storage) {
     OwnerReference owner =
         new OwnerReferenceBuilder().withApiVersion("kvorum.io/v1alpha1").withKind("KvorumBackup").withName("nightly-1").withUid("77").withController(true).build();
-    return new BackupJob.Run(Names.backupJob("nightly-1", kind, 1), "nightly-1", "nightly-1-77", storage, Duration.ofHours(2), owner);
+    return new BackupJob.Run(BackupJob.name("nightly-1", kind, 1), "nightly-1", "nightly-1-77", storage, Duration.ofHours(2), owner);
   }
 
   private static Job backup(KvorumCluster cluster, BackupStorage storage, KvorumBackupSpec.Type type, long rate) {
@@ -234,9 +234,9 @@ class BackupJobTest {
     String one = "a".repeat(63);
     String other = "a".repeat(62) + "b";
 
-    assertThat(Names.backupJob(one, BackupJob.Kind.VERIFY, 12)).hasSizeLessThanOrEqualTo(63).endsWith("-verify-12");
-    assertThat(Names.backupJob(one, BackupJob.Kind.VERIFY, 12)).isNotEqualTo(Names.backupJob(other, BackupJob.Kind.VERIFY, 12));
-    assertThat(Names.backupJob("nightly", BackupJob.Kind.BACKUP, 1)).isEqualTo("nightly-backup-1");
+    assertThat(BackupJob.name(one, BackupJob.Kind.VERIFY, 12)).hasSizeLessThanOrEqualTo(63).endsWith("-verify-12");
+    assertThat(BackupJob.name(one, BackupJob.Kind.VERIFY, 12)).isNotEqualTo(BackupJob.name(other, BackupJob.Kind.VERIFY, 12));
+    assertThat(BackupJob.name("nightly", BackupJob.Kind.BACKUP, 1)).isEqualTo("nightly-backup-1");
   }
 
   @Test

@@ -36,7 +36,7 @@ class ServerOptionsTest {
 
   @Test
   void the_hash_is_that_of_sorted_lines_and_knows_no_empty_value() {
-    assertThat(options(Map.of("b", "2", "a", "1", "c", "")).hash()).isEqualTo(ServerOptions.sha256("a=1\nb=2\n"));
-    assertThat(ServerOptions.sha256("")).isEqualTo("e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");
+    assertThat(options(Map.of("b", "2", "a", "1", "c", "")).hash()).isEqualTo(Digest.sha256("a=1\nb=2\n"));
+    assertThat(Digest.sha256("")).isEqualTo("e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");
   }
 }

@@ -9,6 +9,7 @@ import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.desired.Examples;
+import io.kvorum.operator.workload.AgentContainer;
 import io.kvorum.operator.workload.Workload;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,7 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs the repair against controllers that replace evicted pods through the real injection. */
 @SuppressWarnings("deprecation")
-class AgentRepairTest implements AgentRepair.Api {
+public class AgentRepairTest implements AgentRepair.Api {
   private static final String RUNNING =
       "{phase: Running, conditions: [{type: Ready, status: 'True'}]}";
   private static final String SERVING =
@@ -68,7 +69,7 @@ class AgentRepairTest implements AgentRepair.Api {
 
     run(Duration.ofMinutes(5));
 
-    assertThat(pods).hasSize(12).allMatch(Injection::present);
+    assertThat(pods).hasSize(12).allMatch(AgentContainer::isIn);
     assertThat(problems).isEmpty();
     assertThat(evictions).hasSize(12);
     assertEvictionsAreApart(AgentRepair.INTERVAL);
@@ -116,7 +117,7 @@ class AgentRepairTest implements AgentRepair.Api {
     pods.removeFirst();
     replace.accept("web");
     run(Duration.ofMinutes(1));
-    assertThat(pods).allMatch(Injection::present);
+    assertThat(pods).allMatch(AgentContainer::isIn);
   }
 
   @Test

@@ -5,9 +5,9 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterStatus;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.desired.Examples;
 import io.kvorum.operator.dns.ClusterDns;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
 import java.util.List;
 import java.util.Optional;
 

@@ -12,6 +12,7 @@ import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.Examples;
 import io.kvorum.operator.desired.Golden;
 import io.kvorum.operator.desired.Names;
+import io.kvorum.operator.workload.AgentContainer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -298,7 +299,7 @@ class InjectionTest {
   }
 
   private static Container agent(Pod pod) {
-    assertThat(pod.getSpec().getInitContainers().getFirst().getName()).isEqualTo(Injection.CONTAINER);
+    assertThat(pod.getSpec().getInitContainers().getFirst().getName()).isEqualTo(AgentContainer.NAME);
     return pod.getSpec().getInitContainers().getFirst();
   }
 

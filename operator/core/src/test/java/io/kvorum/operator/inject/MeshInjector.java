@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.api.model.IntOrString;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodBuilder;
 import io.fabric8.kubernetes.api.model.Probe;
+import io.kvorum.operator.workload.AgentContainer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -144,7 +145,7 @@ public record MeshInjector(Mesh mesh, boolean cni, boolean nativeSidecar) {
   /** Returns the agent's probes that fail at some point of the pod's start. */
   public List<String> failingProbes(Pod pod) {
     List<String> order = containers(pod).map(Container::getName).toList();
-    int position = order.indexOf(Injection.CONTAINER);
+    int position = order.indexOf(AgentContainer.NAME);
     Container agent = pod.getSpec().getInitContainers().get(position);
     boolean proxyFirst = order.indexOf(proxy()) < position;
     boolean redirected = cni || proxyFirst;

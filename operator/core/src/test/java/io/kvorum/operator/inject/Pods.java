@@ -51,7 +51,7 @@ public final class Pods {
     return cluster;
   }
 
-  static Outcome decide(Pod pod, KvorumCluster cluster) {
+  public static Outcome decide(Pod pod, KvorumCluster cluster) {
     return decide(pod, "shop", cluster);
   }
 

@@ -10,8 +10,9 @@ import io.fabric8.kubernetes.api.model.apps.Deployment;
 import io.fabric8.kubernetes.api.model.apps.DeploymentStatus;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.desired.Examples;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
+import io.kvorum.operator.workload.AgentContainer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -291,7 +292,7 @@ class RolloutsTest implements InjectionContext {
                 owner.substring(owner.lastIndexOf('-') + 1),
                 description.contains("unlabelled") ? "" : ", kvorum.io/inject: kv",
                 description.contains("stopping") ? "'2026-03-01T12:00:00Z'" : "null",
-                description.contains("agent") ? Injection.CONTAINER : "other",
+                description.contains("agent") ? AgentContainer.NAME : "other",
                 description.contains("failed") ? "Failed" : "Running",
                 description.contains("unready") ? "False" : "True"),
         Pod.class);

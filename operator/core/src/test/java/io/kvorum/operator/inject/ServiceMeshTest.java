@@ -6,6 +6,7 @@ import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.EnvVar;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.kvorum.operator.inject.MeshInjector.Mesh;
+import io.kvorum.operator.workload.AgentContainer;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -78,9 +79,9 @@ class ServiceMeshTest {
   void theAgentStartsAfterANativeProxyAndBeforeTheApplication(Admission admission) {
     Pod pod = admission.admit("", SPEC);
 
-    assertThat(order(pod)).containsSubsequence(Injection.CONTAINER, "migrate", "web");
+    assertThat(order(pod)).containsSubsequence(AgentContainer.NAME, "migrate", "web");
     if (admission.injector().nativeSidecar()) {
-      assertThat(order(pod)).containsSubsequence(admission.injector().proxy(), Injection.CONTAINER);
+      assertThat(order(pod)).containsSubsequence(admission.injector().proxy(), AgentContainer.NAME);
     }
     assertThat(container(pod, "migrate").getEnv())
         .extracting(EnvVar::getName)
@@ -92,7 +93,7 @@ class ServiceMeshTest {
   void theProxysPortsAreNotRegistered(Admission admission) {
     Pod pod = admission.admit("kvorum.io/register: web", SPEC);
 
-    assertThat(container(pod, Injection.CONTAINER).getArgs())
+    assertThat(container(pod, AgentContainer.NAME).getArgs())
         .filteredOn(argument -> argument.matches("--register(-named)?-port=.*"))
         .containsExactly("--register-port=8080", "--register-named-port=http=8080");
   }
@@ -105,7 +106,7 @@ class ServiceMeshTest {
             "kvorum.io/register: web, kvorum.io/register-port: '8080'",
             "containers: [{name: web, readinessProbe: {httpGet: {port: 8081, path: /ready}}}]");
 
-    assertThat(container(pod, Injection.CONTAINER).getArgs())
+    assertThat(container(pod, AgentContainer.NAME).getArgs())
         .anyMatch(argument -> argument.startsWith("--readiness=http://"));
   }
 
@@ -114,7 +115,7 @@ class ServiceMeshTest {
   void everyContainerHasANameserverWhenItStarts(Admission admission) {
     Pod pod = admission.admit(DNS, SPEC);
 
-    boolean agentFirst = order(pod).getFirst().equals(Injection.CONTAINER);
+    boolean agentFirst = order(pod).getFirst().equals(AgentContainer.NAME);
     assertThat(pod.getSpec().getDnsConfig().getNameservers())
         .isEqualTo(agentFirst ? List.of("127.0.0.1") : List.of("127.0.0.1", "10.96.0.10"));
     if (admission.calls().equals("mk")) {
@@ -153,7 +154,7 @@ class ServiceMeshTest {
 
       if (admission.injector().cni()
           || fallback
-          || !order(pod).getFirst().equals(Injection.CONTAINER)) {
+          || !order(pod).getFirst().equals(AgentContainer.NAME)) {
         assertThat(nameservers).containsExactly("10.96.0.10");
         assertThat(Injection.warnings(pod)).anyMatch(one -> one.contains("Istio's DNS proxy"));
       } else {

@@ -56,7 +56,7 @@ class FullVolumeTest {
         .extracting(Condition::status, Condition::reason)
         .containsExactly(Condition.Status.TRUE, reason);
     assertThat(scene.written().phase()).isEqualTo(KvorumClusterStatus.Phase.DEGRADED);
-    assertThat(WriteRefusal.isReason(reason)).isTrue();
+    assertThat(RefusedWrites.isReason(reason)).isTrue();
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.kvorum.operator.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.operator.certificates.Authority;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.CurrentAction;
@@ -339,10 +340,10 @@ class LadderTest {
   void aCaThatExpiresSoonIsRotatedOnce() {
     Scene scene = Scene.of(3);
     List<Certificate> expiring = List.of(new Certificate("ca", Scene.NOW.plus(Duration.ofDays(29))));
-    scene.certificates = new Certificates(Certificates.Phase.STABLE, expiring, TrustProgress.NONE);
-    assertThat(action(scene)).isEqualTo(new Action.RotateCertificates(Certificates.Phase.TRUST_BOTH));
+    scene.certificates = new Certificates(Authority.Phase.STABLE, expiring, TrustProgress.NONE);
+    assertThat(action(scene)).isEqualTo(new Action.RotateCertificates(Authority.Phase.TRUST_BOTH));
 
-    scene.certificates = new Certificates(Certificates.Phase.TRUST_BOTH, expiring, TrustProgress.NONE);
+    scene.certificates = new Certificates(Authority.Phase.TRUST_BOTH, expiring, TrustProgress.NONE);
     assertThat(scene.plan().action()).isEmpty();
   }
 

@@ -6,13 +6,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
+import io.kvorum.operator.certificates.Authority;
 import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.CurrentAction.Type;
 import io.kvorum.operator.crd.CurrentActionBuilder;
 import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.crd.KvorumOperationStatus;
 import io.kvorum.operator.event.EventReason;
-import io.kvorum.operator.observe.Observation.Certificates;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.StoreState.ActiveAlarm;
 import io.kvorum.operator.plan.Plan.Reason;
@@ -255,7 +255,7 @@ class LegacyStatusTest {
     enforced.auth = Optional.of(true);
     assertThat(next(enforced, "disableAuth")).contains(new Action.DisableAuth());
     assertThat(next(operation("rotateCertificates", Map.of("kind", "Leaf")), "rotate"))
-        .contains(new Action.RotateCertificates(Certificates.Phase.REISSUE_LEAVES));
+        .contains(new Action.RotateCertificates(Authority.Phase.REISSUE_LEAVES));
     assertThat(next(operation("compact", Map.of()), "compact")).contains(new Action.Compact(1234));
     assertThat(next(Scene.of(3), "compactBySchedule")).contains(new Action.Compact(2500));
   }

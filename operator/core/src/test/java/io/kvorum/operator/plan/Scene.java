@@ -58,16 +58,16 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** A cluster in which all is well, to be changed by a test's sentence and then planned for. */
-final class Scene {
-  static final Instant NOW = Instant.parse("2026-06-01T12:00:00Z");
+public final class Scene {
+  public static final Instant NOW = Instant.parse("2026-06-01T12:00:00Z");
   static final long CLUSTER = 0xc1;
 
   /** All that belongs to one member; null for what is absent. */
-  static final class One {
+  public static final class One {
     final String name;
     final int ordinal;
     PodState pod;
-    ClaimState claim;
+    public ClaimState claim;
     MemberAnswer answer;
     ListedMember listed;
     KvorumMemberStatus status;
@@ -83,16 +83,16 @@ final class Scene {
   final Map<String, One> members = new TreeMap<>();
   final Map<String, NodeState> nodes = new TreeMap<>();
   final List<ActiveAlarm> alarms = new ArrayList<>();
-  final List<KvorumOperation> operations = new ArrayList<>();
+  public final List<KvorumOperation> operations = new ArrayList<>();
   final List<DataReport> data = new ArrayList<>();
   final List<ClaimState> kept = new ArrayList<>();
   final KvorumCluster cluster = new KvorumCluster();
-  Map<String, Object> status = new HashMap<>();
+  public Map<String, Object> status = new HashMap<>();
   String template = "t1";
   KvorumClusterStatus.Version version = new KvorumClusterStatus.Version("0.1.0", "0.1.0");
   String config = "c1";
   boolean templateByUser = true;
-  boolean lease = true;
+  public boolean lease = true;
   String turn = "";
   boolean storageClassMissing;
   Optional<String> podRejection = Optional.empty();
@@ -100,23 +100,23 @@ final class Scene {
   List<MemberIdentity> identities = List.of();
   Optional<CredentialsReport> credentials = Optional.empty();
   private boolean namespaceEnds;
-  final List<KvorumBackup> backups = new ArrayList<>();
+  public final List<KvorumBackup> backups = new ArrayList<>();
   final List<KvorumBackupSchedule> schedules = new ArrayList<>();
   List<String> missingSecrets = List.of();
-  Certificates certificates = Certificates.NONE;
+  public Certificates certificates = Certificates.NONE;
   Optional<Boolean> auth = Optional.of(false);
-  boolean listKnown = true;
+  public boolean listKnown = true;
   final Map<String, String> failures = new HashMap<>();
   private CurrentAction current;
   List<Condition> conditions = List.of();
   Optional<HashComparison> comparison = Optional.empty();
-  StandbyReport standby = StandbyReport.UNKNOWN;
+  public StandbyReport standby = StandbyReport.UNKNOWN;
   StandbyStatus storedStandby;
   QuotaState quotas = new QuotaState.Unknown();
   private Memory memory = compared(Memory.EMPTY, NOW.toString(), "");
 
   /** So many healthy voters; the first leads. */
-  static Scene of(int voters) {
+  public static Scene of(int voters) {
     Scene scene = new Scene();
     scene.cluster.setMetadata(
         new ObjectMetaBuilder().withName("c").withUid("u").withGeneration(1L).withCreationTimestamp("2026-01-01T00:00:00Z").build());
@@ -127,7 +127,7 @@ final class Scene {
     return scene;
   }
 
-  One add(int ordinal, boolean learner) {
+  public One add(int ordinal, boolean learner) {
     One one = new One("c-" + ordinal, ordinal);
     long id = 0x100 + ordinal;
     String node = "n" + ordinal;
@@ -152,11 +152,11 @@ final class Scene {
         .memberID(id).role(role).phase(phase).version("0.1.0").lastTransition(Api.time(NOW)).unhealthySince(unhealthySince).caughtUp(caughtUp).build();
   }
 
-  One member(int ordinal) {
+  public One member(int ordinal) {
     return members.get("c-" + ordinal);
   }
 
-  Scene spec(String field, Object value) {
+  public Scene spec(String field, Object value) {
     cluster.setSpec(Specs.with(cluster.getSpec(), field, value));
     return this;
   }
@@ -172,7 +172,7 @@ final class Scene {
   }
 
   /** Records the procedure, and marks its operation as running, as the reconcile that begins it does. */
-  Scene current(CurrentAction action) {
+  public Scene current(CurrentAction action) {
     current = action;
     operations.stream()
         .filter(operation -> action != null && operation.getMetadata().getName().equals(action.operation()) && operation.getStatus() == null)
@@ -181,7 +181,7 @@ final class Scene {
     return this;
   }
 
-  Scene memory(Memory remembered) {
+  public Scene memory(Memory remembered) {
     memory = remembered;
     return this;
   }
@@ -197,7 +197,7 @@ final class Scene {
   }
 
   /** It has no pod, or one that is not ready, and does not answer. */
-  Scene dead(int ordinal, String unhealthySince) {
+  public Scene dead(int ordinal, String unhealthySince) {
     One one = member(ordinal);
     one.answer = null;
     one.pod = new PodState(one.name, one.pod.uid(), one.pod.createdAt(), one.pod.templateHash(), one.pod.version(), false, true, false, one.pod.node(), "", 1, true);
@@ -205,7 +205,7 @@ final class Scene {
     return this;
   }
 
-  Scene operation(String name, Map<String, Object> what) {
+  public Scene operation(String name, Map<String, Object> what) {
     KvorumOperation operation = new KvorumOperation();
     operation.setMetadata(new ObjectMetaBuilder().withName(name).withUid("uid").build());
     operation.setSpec(Specs.of(what, KvorumOperationSpec.class));
@@ -217,7 +217,7 @@ final class Scene {
   Set<String> lostBackupClaims = Set.of();
 
   /** A backup of this cluster that asks for a verified full one. */
-  KvorumBackup backup(String name, Map<String, Object> status) {
+  public KvorumBackup backup(String name, Map<String, Object> status) {
     KvorumBackup backup = new KvorumBackup();
     backup.setMetadata(new ObjectMetaBuilder().withName(name).withUid(name).withCreationTimestamp("2026-05-01T00:00:00Z").build());
     backup.setSpec(Specs.of(Map.of("clusterRef", "c", "verify", true), KvorumBackupSpec.class));
@@ -231,7 +231,7 @@ final class Scene {
     return this;
   }
 
-  Observation observe() {
+  public Observation observe() {
     cluster.setStatus(KvorumClusterStatusBuilder.builder()
         .observedGeneration(1L).clusterID(clusterId()).version(version).currentAction(current).nextMemberOrdinal(10)
         .conditions(conditions).standby(storedStandby).memory(memory).build());
@@ -263,11 +263,11 @@ final class Scene {
     return object;
   }
 
-  Situation situation() {
+  public Situation situation() {
     return new Situation(observe());
   }
 
-  Plan plan() {
+  public Plan plan() {
     return new Planner().plan(observe());
   }
 

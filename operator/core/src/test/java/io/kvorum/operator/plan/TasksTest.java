@@ -2,6 +2,7 @@ package io.kvorum.operator.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.operator.certificates.Authority;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.CurrentAction.Type;
@@ -148,7 +149,7 @@ class TasksTest {
   private static void issueCertificates(Scene scene) {
     var authority = new Certificate(Certificates.AUTHORITY, Scene.NOW.plus(Duration.ofDays(999)));
     scene.certificates =
-        new Certificates(Certificates.Phase.STABLE, List.of(authority), TrustProgress.NONE);
+        new Certificates(Authority.Phase.STABLE, List.of(authority), TrustProgress.NONE);
   }
 
   private static void standby(Scene scene, StandbyStatus.State state) {

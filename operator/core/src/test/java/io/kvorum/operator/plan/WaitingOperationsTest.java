@@ -2,6 +2,7 @@ package io.kvorum.operator.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.operator.certificates.Authority;
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.KvorumOperationStatus;
@@ -57,7 +58,7 @@ class WaitingOperationsTest {
   void whileARestartWouldLockOutAClient() {
     scene.certificates =
         new Certificates(
-            Certificates.Phase.STABLE,
+            Authority.Phase.STABLE,
             List.of(),
             new TrustProgress("", "", "pod web-0 has no client certificate", ""));
     assertThat(pendingMessage()).contains("pod web-0 has no client certificate");

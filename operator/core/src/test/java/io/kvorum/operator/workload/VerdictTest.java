@@ -6,7 +6,7 @@ import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.kvorum.operator.crd.InjectionSpec;
 import io.kvorum.operator.shared.keys.InjectionKeys;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.workload.Permission.Access;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class VerdictTest {
+public class VerdictTest {
   private static final InjectionSpec SPEC =
       new InjectionSpec(true, List.of(new InjectionSpec.Allowed("web", List.of("web/", "services/web/")), new InjectionSpec.Allowed("look", null)));
 
@@ -84,7 +84,7 @@ class VerdictTest {
     assertThat(both).containsExactlyInAnyOrder(Permission.prefix("a", Access.READWRITE), Permission.prefix("b", Access.READ));
   }
 
-  static Declaration declared(String namespace, String prefixes, String service) {
+  public static Declaration declared(String namespace, String prefixes, String service) {
     Set<String> all = prefixes.isEmpty() ? Set.of() : new TreeSet<>(List.of(prefixes.split(",")));
     return new Declaration(namespace, new ClusterRef("db", "kv"), all, service);
   }

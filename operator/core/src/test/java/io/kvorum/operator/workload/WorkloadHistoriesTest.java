@@ -3,7 +3,7 @@ package io.kvorum.operator.workload;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.operator.crd.InjectionSpec;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.workload.WorkloadObservation.Owner;
 import io.kvorum.operator.workload.WorkloadObservation.PodSeen;
 import io.kvorum.operator.workload.WorkloadObservation.SecretSeen;

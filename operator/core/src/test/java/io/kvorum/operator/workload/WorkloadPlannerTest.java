@@ -4,7 +4,7 @@ import static io.kvorum.operator.workload.VerdictTest.declared;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.operator.crd.InjectionSpec;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.workload.Permission.Access;
 import io.kvorum.operator.workload.WorkloadObservation.Owner;
 import io.kvorum.operator.workload.WorkloadObservation.PodSeen;

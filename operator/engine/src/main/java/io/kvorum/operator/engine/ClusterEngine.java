@@ -23,6 +23,7 @@ import io.kvorum.operator.plan.Plan;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.RevisionTrials;
 import io.kvorum.operator.plan.Situation;
+import io.kvorum.operator.plan.SpecCheck;
 import io.kvorum.operator.plan.guard.SuccessorAdmitted;
 import io.kvorum.operator.runtime.ClusterRuntime;
 import io.kvorum.operator.runtime.RefusedException;
@@ -154,7 +155,7 @@ public final class ClusterEngine {
 
   private Outcome freshPass() {
     Observation around = runtime.surroundings();
-    Optional<String> unsupported = Unsupported.freezing(around);
+    Optional<String> unsupported = SpecCheck.freezing(around);
     if (unsupported.isPresent()) {
       return leaveAlone(around, unsupported.get());
     }

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.kvorum.operator.certificates.Authority;
+import io.kvorum.operator.certificates.Authority.Phase;
 import io.kvorum.operator.certificates.Bundle;
 import io.kvorum.operator.certificates.Issuer;
 import io.kvorum.operator.certificates.KeyPairPem;
@@ -12,16 +13,15 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumMember;
 import io.kvorum.operator.crd.TlsSpec;
 import io.kvorum.operator.desired.Defaults;
+import io.kvorum.operator.desired.Digest;
 import io.kvorum.operator.desired.MemberPod;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Names.Plane;
 import io.kvorum.operator.desired.Secrets;
-import io.kvorum.operator.desired.ServerOptions;
 import io.kvorum.operator.desired.StandbySource;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.Observation.Certificate;
 import io.kvorum.operator.observe.Observation.Certificates;
-import io.kvorum.operator.observe.Observation.Certificates.Phase;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.observe.TrustProgress;
 import io.kvorum.operator.shared.keys.ClusterKeys;
@@ -232,7 +232,7 @@ public final class CertificateKeeper {
           .append(secrets.value(secret, Secrets.CERTIFICATE))
           .append(secrets.value(secret, Secrets.AUTHORITY));
     }
-    return files.isEmpty() ? "" : ServerOptions.sha256(files.toString());
+    return files.isEmpty() ? "" : Digest.sha256(files.toString());
   }
 
   /** Returns the operator's client certificate, and its logins in the order to try them. */

@@ -1,6 +1,7 @@
 package io.kvorum.operator.runtime;
 
 import io.kvorum.operator.backup.BackupAction;
+import io.kvorum.operator.certificates.Authority;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumMember;
 import io.kvorum.operator.crd.KvorumOperation;
@@ -129,7 +130,7 @@ public interface ClusterRuntime {
   void verifyBackup(String backup, String request);
 
   /** Starts a rotation of certificates with this phase. */
-  void rotateCertificates(Certificates.Phase phase);
+  void rotateCertificates(Authority.Phase phase);
 
   /** The password of root from the secret, made when absent. */
   String rootPassword();

@@ -2,11 +2,11 @@ package io.kvorum.operator.runtime;
 
 import io.fabric8.kubernetes.api.model.OwnerReferenceBuilder;
 import io.fabric8.kubernetes.api.model.Secret;
+import io.kvorum.operator.certificates.Authority.Phase;
 import io.kvorum.operator.certificates.Bundle;
 import io.kvorum.operator.certificates.KeyPairPem;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Secrets;
-import io.kvorum.operator.observe.Observation.Certificates.Phase;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;

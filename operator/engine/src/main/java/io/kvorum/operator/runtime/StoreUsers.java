@@ -1,6 +1,6 @@
 package io.kvorum.operator.runtime;
 
-import io.kvorum.operator.desired.ServerOptions;
+import io.kvorum.operator.desired.Digest;
 import io.kvorum.operator.store.QuotaAdmin;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
 import io.kvorum.operator.store.StoreAdmin.StoreException;
@@ -55,7 +55,7 @@ public final class StoreUsers {
 
   /** Whether the store is known to accept this password. */
   public boolean proven(String user, String password) {
-    return ServerOptions.sha256(password).equals(proven.get(user));
+    return Digest.sha256(password).equals(proven.get(user));
   }
 
   /** The users of those workloads whose password the store is known to accept. */
@@ -69,7 +69,7 @@ public final class StoreUsers {
   /** Tries to log in, without changing anything. {@link #proven} then returns the result. */
   public void tryLogin(List<Endpoint> through, String user, String password) throws StoreException {
     if (!proven(user, password) && store.accepts(through, user, password)) {
-      proven.put(user, ServerOptions.sha256(password));
+      proven.put(user, Digest.sha256(password));
     }
   }
 
@@ -116,7 +116,7 @@ public final class StoreUsers {
     if (!accepted) {
       store.changePassword(through, user, password);
     }
-    proven.put(user, ServerOptions.sha256(password));
+    proven.put(user, Digest.sha256(password));
     return accepted;
   }
 }

@@ -1,16 +1,16 @@
 package io.kvorum.operator.runtime;
 
 import io.kvorum.operator.certificates.Authority;
+import io.kvorum.operator.certificates.Authority.Phase;
 import io.kvorum.operator.certificates.Bundle;
 import io.kvorum.operator.certificates.KeyPairPem;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.TlsSpec;
+import io.kvorum.operator.desired.Digest;
 import io.kvorum.operator.desired.MemberPod;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Names.Plane;
-import io.kvorum.operator.desired.ServerOptions;
-import io.kvorum.operator.observe.Observation.Certificates.Phase;
 import io.kvorum.operator.observe.TrustProgress;
 import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.time.Duration;
@@ -236,7 +236,7 @@ final class TrustChange {
    * up.
    */
   private boolean isOver(Bundle wanted, Optional<String> missing, Optional<String> staleSecret) {
-    String subject = phase + " " + ServerOptions.sha256(wanted.fingerprints().toString());
+    String subject = phase + " " + Digest.sha256(wanted.fingerprints().toString());
     overlap =
         overlap.follow(
             staleSecret.isPresent() ? subject + " stale" : subject, missing.isEmpty(), now);

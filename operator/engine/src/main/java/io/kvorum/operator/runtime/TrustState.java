@@ -1,12 +1,12 @@
 package io.kvorum.operator.runtime;
 
 import io.fabric8.kubernetes.api.model.Secret;
+import io.kvorum.operator.certificates.Authority.Phase;
 import io.kvorum.operator.certificates.Bundle;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Names.Plane;
 import io.kvorum.operator.desired.Secrets;
-import io.kvorum.operator.observe.Observation.Certificates.Phase;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Map;

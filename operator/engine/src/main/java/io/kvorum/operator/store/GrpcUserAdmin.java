@@ -10,7 +10,6 @@ import io.kvorum.operator.workload.Account;
 import io.kvorum.operator.workload.Permission;
 import io.kvorum.operator.workload.Permission.Access;
 import io.kvorum.operator.workload.Users;
-import io.kvorum.operator.workload.Workload;
 import io.kvorum.protocol.authpb.UserAddOptions;
 import io.kvorum.protocol.etcdserverpb.AuthGrpc;
 import io.kvorum.protocol.etcdserverpb.AuthGrpc.AuthBlockingStub;
@@ -78,7 +77,7 @@ public final class GrpcUserAdmin implements UserAdmin {
     Map<String, Set<String>> users = new HashMap<>();
     for (String name : call(endpoint, stub -> stub.userList(AuthUserListRequest.getDefaultInstance())).getUsersList()) {
       AuthUserGetRequest request = AuthUserGetRequest.newBuilder().setName(name).build();
-      boolean ours = name.startsWith(Workload.USER_PREFIX) || managed.contains(name);
+      boolean ours = name.startsWith(Account.AGENT_PREFIX) || managed.contains(name);
       users.put(name, ours ? new HashSet<>(call(endpoint, stub -> stub.userGet(request)).getRolesList()) : Set.of());
     }
     known = new Known(cluster, status.getAuthRevision(), new Users(cluster, status.getAuthRevision(), status.getEnabled(), users, roles));

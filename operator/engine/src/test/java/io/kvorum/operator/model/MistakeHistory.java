@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.certificates.Authority;
 import io.kvorum.operator.crd.TlsSpec;
 import io.kvorum.operator.desired.Names;
-import io.kvorum.operator.observe.Observation.Certificates;
 import io.kvorum.operator.plan.MoveState;
 import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.ArrayList;
@@ -174,7 +174,7 @@ final class MistakeHistory {
     return world.cluster.getStatus() != null
         && history.settled()
         && MoveState.of(world.cluster.known()).filter(MoveState::isPending).isEmpty()
-        && world.certificates().phase() == Certificates.Phase.STABLE;
+        && world.certificates().phase() == Authority.Phase.STABLE;
   }
 
   private int until(String what, BooleanSupplier reached) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.kvorum.operator.backup.BackupAction;
+import io.kvorum.operator.certificates.Authority;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.KvorumBackup;
@@ -646,7 +647,7 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
   }
 
   @Override
-  public void rotateCertificates(Certificates.Phase phase) {
+  public void rotateCertificates(Authority.Phase phase) {
     trust.ifPresent(model -> model.keeper.rotate(cluster, List.copyOf(members.values()), phase));
   }
 

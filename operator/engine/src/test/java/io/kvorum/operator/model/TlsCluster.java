@@ -3,6 +3,7 @@ package io.kvorum.operator.model;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.certificates.Authority.Phase;
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.TlsSpec;
 import io.kvorum.operator.desired.MemberPod;
@@ -10,7 +11,6 @@ import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Names.Plane;
 import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.desired.TemplateHash;
-import io.kvorum.operator.observe.Observation.Certificates.Phase;
 import io.kvorum.operator.runtime.CertificateKeeper;
 import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.List;

@@ -14,7 +14,6 @@ import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Names.Plane;
 import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.desired.TemplateHash;
-import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.StoreState;
 import java.security.SecureRandom;
 import java.security.cert.CertificateParsingException;
@@ -114,7 +113,7 @@ class CertificateKeeperTest {
     KvorumCluster cluster = apply("{mode: Managed}");
     assertThat(Secrets.pair(secrets.get(certificate(Plane.PEER))).notAfter()).isAfter(now);
     assertThat(keeper.facts(cluster, List.of(member)).phase())
-        .isEqualTo(Observation.Certificates.Phase.REISSUE_LEAVES);
+        .isEqualTo(Authority.Phase.REISSUE_LEAVES);
   }
 
   @Test

@@ -4,7 +4,7 @@ import io.kvorum.operator.certificates.Authority;
 import io.kvorum.operator.certificates.Issuer;
 import io.kvorum.operator.certificates.KeyPairPem;
 import io.kvorum.operator.certificates.Leaf;
-import io.kvorum.operator.observe.Observation.Certificates.Phase;
+import io.kvorum.operator.certificates.Authority.Phase;
 import java.time.Duration;
 import java.time.Instant;
 

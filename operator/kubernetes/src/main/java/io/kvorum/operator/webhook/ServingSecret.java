@@ -6,7 +6,7 @@ import io.kvorum.operator.certificates.Authority;
 import io.kvorum.operator.certificates.KeyPairPem;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Secrets;
-import io.kvorum.operator.observe.Observation.Certificates.Phase;
+import io.kvorum.operator.certificates.Authority.Phase;
 import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.shared.keys.InjectionKeys;
 import java.nio.charset.StandardCharsets;

@@ -16,7 +16,7 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.desired.Examples;
 import io.kvorum.operator.desired.KubernetesJson;
 import io.kvorum.operator.inject.InjectionContext;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
+import io.kvorum.operator.desired.ClusterRef;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.URI;

@@ -10,8 +10,8 @@ import io.kvorum.operator.event.Readiness;
 import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.plan.MemberProgress;
 import io.kvorum.operator.plan.MemberRepairs;
+import io.kvorum.operator.plan.RefusedWrites;
 import io.kvorum.operator.plan.Rollback;
-import io.kvorum.operator.plan.WriteRefusal;
 import io.kvorum.operator.status.TextTable;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -30,7 +30,7 @@ final class StatusText {
     StringBuilder text = new StringBuilder();
     line(text, "Cluster", cluster.getMetadata().getName() + (status.clusterID().isEmpty() ? "" : "  (" + status.clusterID() + ")"));
     line(text, "Phase", word(status.phase()) + "  " + status.summary());
-    status.condition("Ready").filter(ready -> WriteRefusal.isReason(ready.reason())).ifPresent(ready -> line(text, "Writes", "refused (" + ready.reason() + ")"));
+    status.condition("Ready").filter(ready -> RefusedWrites.isReason(ready.reason())).ifPresent(ready -> line(text, "Writes", "refused (" + ready.reason() + ")"));
     if (status.standby() != null) {
       line(text, "Standby", standby(status.standby()));
     }

@@ -2,7 +2,7 @@ package io.kvorum.operator.plan.procedure;
 
 import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.event.EventReason;
-import io.kvorum.operator.observe.Observation.Certificates.Phase;
+import io.kvorum.operator.certificates.Authority.Phase;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.plan.ActionParameters;
 import io.kvorum.operator.plan.ActionParameters.Compaction;

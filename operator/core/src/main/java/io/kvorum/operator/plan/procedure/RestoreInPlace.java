@@ -1,5 +1,10 @@
 package io.kvorum.operator.plan.procedure;
 
+import static io.kvorum.operator.plan.RestorePreparation.BACKUP;
+import static io.kvorum.operator.plan.RestorePreparation.CREATE;
+import static io.kvorum.operator.plan.RestorePreparation.FILL;
+import static io.kvorum.operator.plan.RestorePreparation.isPreparing;
+
 import io.kvorum.operator.backup.Chains;
 import io.kvorum.operator.backup.DeltaIndex;
 import io.kvorum.operator.backup.Places;
@@ -61,9 +66,6 @@ import java.util.stream.LongStream;
  * stopped start again on their volumes. Each of those steps has the operation's deadline.
  */
 public final class RestoreInPlace implements Procedure {
-  private static final String CREATE = "Create";
-  private static final String FILL = "Fill";
-  private static final String BACKUP = "Backup";
   private static final String STOP = "Stop";
   private static final String START = "Start";
   private static final String DISCARD = "Discard";
@@ -165,12 +167,6 @@ public final class RestoreInPlace implements Procedure {
             situation,
             new Restore(keptMember(situation), seenRevision(situation)).into(action),
             draft);
-  }
-
-  /** Whether this is a restore that has not stopped the old members yet. */
-  public static boolean isPreparing(CurrentAction action) {
-    return action.type() == Type.RESTORE_IN_PLACE
-        && List.of(CREATE, FILL, BACKUP).contains(action.step());
   }
 
   /** Whether an undo would delete this member, which must therefore get no clients. */

@@ -39,7 +39,7 @@ import java.util.Optional;
  *
  * <p>A quorum recovery and a restore in place are possible all along.
  */
-final class Adoption implements Rung {
+public final class Adoption implements Rung {
   /** If there are fewer PVCs than members, more are awaited for this long after the last one. */
   static final Duration PVC_ARRIVAL_WAIT = Duration.ofSeconds(30);
 

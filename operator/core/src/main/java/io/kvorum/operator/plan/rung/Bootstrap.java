@@ -7,9 +7,9 @@ import io.kvorum.operator.crd.CurrentAction.Type;
 import io.kvorum.operator.crd.KvorumMemberSpec.JoinMode;
 import io.kvorum.operator.crd.KvorumMemberStatus.Phase;
 import io.kvorum.operator.crd.StartMode;
+import io.kvorum.operator.desired.Digest;
 import io.kvorum.operator.desired.KubernetesJson;
 import io.kvorum.operator.desired.Names;
-import io.kvorum.operator.desired.ServerOptions;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.plan.Action;
@@ -105,7 +105,7 @@ public final class Bootstrap implements Rung {
   }
 
   private static String sourceHash(Situation situation) {
-    return source(situation).map(_ -> ServerOptions.sha256(KubernetesJson.mapper().valueToTree(situation.spec().bootstrap()).toString())).orElse("");
+    return source(situation).map(_ -> Digest.sha256(KubernetesJson.mapper().valueToTree(situation.spec().bootstrap()).toString())).orElse("");
   }
 
   /** What the first member is made from; empty for an empty cluster. */

@@ -1,10 +1,10 @@
 package io.kvorum.operator.plan.rung;
 
+import io.kvorum.operator.certificates.Authority.Phase;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.Certificates;
-import io.kvorum.operator.observe.Observation.Certificates.Phase;
 import io.kvorum.operator.plan.Draft;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.Steps;
@@ -54,7 +54,7 @@ public final class CertificatePhases implements Rung {
   }
 
   /** Emits one Event for each phase, and reconciles more often during a change. */
-  static void report(Situation situation, Draft draft) {
+  public static void report(Situation situation, Draft draft) {
     Certificates certificates = situation.facts().certificates();
     Phase phase = certificates.phase();
     if (phase != Phase.STABLE || !certificates.progress().waitingFor().isEmpty()) {

@@ -11,7 +11,7 @@ import io.kvorum.operator.plan.guard.Guards;
 import io.kvorum.operator.plan.procedure.RemoveMember;
 import java.util.Optional;
 
-/** Rung 7: a member's CORRUPT alarm is raised; it is replaced. */
+/** A member's CORRUPT alarm is raised; it is replaced. */
 public final class CorruptMember implements Rung {
   @Override
   public boolean decide(Situation situation, Draft draft) {

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Rung 1: the cluster is being deleted. First the final backup, when one is wanted; then all pods go, the leader's last; nobody is removed from the member list, which would get
+ * The cluster is being deleted. First the final backup, when one is wanted; then all pods go, the leader's last; nobody is removed from the member list, which would get
  * stuck at the last ones; then claims by policy.
  */
 public final class Deletion implements Rung {

@@ -9,7 +9,7 @@ import io.kvorum.operator.plan.Situation;
  * That happens without the admission policy, and when the CRD is deleted. The finalizer stays, and
  * members that lose their pod get a new one, until the user switches the protection off.
  */
-final class DeletionProtection implements Rung {
+public final class DeletionProtection implements Rung {
   private static final Upkeep UPKEEP = new Upkeep();
 
   @Override

@@ -15,7 +15,7 @@ import io.kvorum.operator.plan.procedure.RestartMember;
 import io.kvorum.operator.plan.procedure.RestoreInPlace;
 import io.kvorum.operator.plan.procedure.TransferLeader;
 
-/** Rung 6: what has begun is finished before anything else begins, unless {@link Preemption} ends it. While it waits, work that disturbs nobody may use the pass. */
+/** What has begun is finished before anything else begins, unless {@link Preemption} ends it. While it waits, work that disturbs nobody may use the pass. */
 public final class FinishCurrent implements Rung {
   private final Upkeep upkeep = new Upkeep();
 
@@ -48,7 +48,7 @@ public final class FinishCurrent implements Rung {
   }
 
   /** Leaves out a procedure that was only recorded when the operator crashed. Its operation is still pending, and begins again or expires. */
-  static Situation withoutUnstartedProcedure(Situation situation) {
+  public static Situation withoutUnstartedProcedure(Situation situation) {
     boolean unstarted = situation.currentAction()
         .filter(action -> hasDoneNothing(action) && situation.operationOf(action).isEmpty())
         .filter(action -> situation.withoutCurrentAction().operationOf(action).isPresent())
@@ -66,7 +66,7 @@ public final class FinishCurrent implements Rung {
     return creates && action.attempt() > 1 && !action.outcome().isEmpty() && !action.outcome().equals(CurrentAction.DONE);
   }
 
-  static Procedure procedure(CurrentAction.Type type) {
+  public static Procedure procedure(CurrentAction.Type type) {
     return switch (type) {
       case ADD_MEMBER -> new AddMember();
       case REMOVE_MEMBER -> new RemoveMember();

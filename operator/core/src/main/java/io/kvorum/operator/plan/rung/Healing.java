@@ -64,7 +64,7 @@ public final class Healing implements Rung {
   }
 
   /** Restarts the first voter that is due for a new pod, except the named one. */
-  static boolean recreatePod(Situation situation, Draft draft, String except) {
+  public static boolean recreatePod(Situation situation, Draft draft, String except) {
     for (MemberView voter : situation.voters()) {
       if (!voter.name().equals(except)
           && isDue(situation, voter, draft.member(voter.name()))

@@ -10,7 +10,7 @@ import java.util.Comparator;
 import java.util.Optional;
 
 /**
- * Rung 5: hibernated. After the final backup, when one is wanted, followers stop first, the leader last; volumes and member objects stay. Waking is the start of
+ * Hibernated. After the final backup, when one is wanted, followers stop first, the leader last; volumes and member objects stay. Waking is the start of
  * missing pods in {@link QuorumLoss}.
  */
 public final class Hibernation implements Rung {

@@ -9,7 +9,7 @@ import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.Situation;
 import java.util.Optional;
 
-/** Rung 3: members answer for different clusters, or somebody votes whom nobody knows. Everything freezes until a person has looked. */
+/** Members answer for different clusters, or somebody votes whom nobody knows. Everything freezes until a person has looked. */
 public final class Identity implements Rung {
   /** What is wrong. */
   public enum Problem {

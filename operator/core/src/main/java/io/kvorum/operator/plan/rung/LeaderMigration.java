@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Rung 10a: the leader is where it should not stay. A place that is about to go away (a cordoned or evicting node, a terminating pod) is left at
+ * The leader is where it should not stay. A place that is about to go away (a cordoned or evicting node, a terminating pod) is left at
  * once; for a
  * preferred zone the leader moves when it was elsewhere for a minute, so that it does not wander.
  */
@@ -53,7 +53,7 @@ public final class LeaderMigration implements Rung {
   }
 
   /** Decides only if the leader's node or pod is about to go away. */
-  static boolean leaveDrainedNode(Situation situation, Draft draft) {
+  public static boolean leaveDrainedNode(Situation situation, Draft draft) {
     return situation.leading().filter(LeaderChoice::leaving).isPresent() && new LeaderMigration().decide(situation, draft);
   }
 

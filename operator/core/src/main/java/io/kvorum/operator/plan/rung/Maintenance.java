@@ -19,7 +19,7 @@ import java.time.Instant;
 import java.util.HashSet;
 import java.util.Set;
 
-/** Rung 16: compaction and reclaiming of space by schedule. Missed runs are one; space is reclaimed in
+/** Compaction and reclaiming of space by schedule. Missed runs are one; space is reclaimed in
  * maintenance windows only; members that would give little back are left alone. */
 public final class Maintenance implements Rung {
   @Override

@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
  * <p>The PVC of such an entry may still be on its way. After {@code healing.recreateAfter} its
  * KvorumMember is created without one, and healing replaces the member.
  */
-final class MissingMembers implements Rung {
+public final class MissingMembers implements Rung {
   @Override
   public boolean decide(Situation situation, Draft draft) {
     List<Volume> volumes = situation.observation().inventory().volumes();
@@ -61,7 +61,7 @@ final class MissingMembers implements Rung {
     return false;
   }
 
-  static void awaitVolume(Situation situation, String member, Draft draft) {
+  public static void awaitVolume(Situation situation, String member, Draft draft) {
     draft.progress(
         Reason.ADOPTING,
         "the PVC of "

@@ -30,7 +30,7 @@ public final class Operations implements Rung {
    * A request to replace a faulty voter overtakes older operations, which that voter may well be
    * blocking.
    */
-  static boolean replaceUnhealthy(Situation situation, Draft draft) {
+  public static boolean replaceUnhealthy(Situation situation, Draft draft) {
     for (Task task : Tasks.waiting(situation, Task.Lane.MEMBERS)) {
       if (task instanceof ReplaceMemberTask replacement
           && replacement.repairs(situation)
@@ -41,12 +41,12 @@ public final class Operations implements Rung {
     return false;
   }
 
-  static boolean restoreInPlace(Situation situation, Draft draft) {
+  public static boolean restoreInPlace(Situation situation, Draft draft) {
     return first(situation, RestoreInPlaceTask.class::isInstance, draft);
   }
 
   /** Only these can run without a quorum. A recovery comes first, because it keeps more data. */
-  static boolean recover(Situation situation, Draft draft) {
+  public static boolean recover(Situation situation, Draft draft) {
     return first(situation, RecoverQuorumTask.class::isInstance, draft)
         || restoreInPlace(situation, draft);
   }
@@ -55,7 +55,7 @@ public final class Operations implements Rung {
    * A recovery that waited behind a pause or other work would otherwise run in the next outage, or
    * when the members wake up.
    */
-  static void rejectNeedlessRecoveries(Situation situation, Draft draft) {
+  public static void rejectNeedlessRecoveries(Situation situation, Draft draft) {
     if (!situation.quorumAvailable() && !situation.hibernating()) {
       return;
     }

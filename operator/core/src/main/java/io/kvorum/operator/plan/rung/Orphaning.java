@@ -11,7 +11,7 @@ import io.kvorum.operator.plan.Situation;
  * objects stay, whatever the retention policy says, and the next KvorumCluster of this name adopts
  * them.
  */
-final class Orphaning implements Rung {
+public final class Orphaning implements Rung {
   @Override
   public boolean decide(Situation situation, Draft draft) {
     if (!situation.observation().inventory().orphaned()) {

@@ -11,7 +11,7 @@ import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.Steps;
 import io.kvorum.operator.plan.procedure.RestartMember;
 
-/** Rung 2: paused. The operator only observes and reports, except that it starts a member that it has just stopped for a restart. */
+/** Paused. The operator only observes and reports, except that it starts a member that it has just stopped for a restart. */
 public final class Pause implements Rung {
   @Override
   public boolean decide(Situation situation, Draft draft) {

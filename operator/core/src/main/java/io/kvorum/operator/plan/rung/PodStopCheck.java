@@ -47,7 +47,7 @@ public final class PodStopCheck {
   }
 
   /** Returns the first refusal among the pods that the plan stops, now or in its next steps. */
-  static Optional<String> refusal(Situation situation, Plan plan) {
+  public static Optional<String> refusal(Situation situation, Plan plan) {
     return stopped(situation, plan).stream()
         .flatMap(member -> refusal(situation, member).stream())
         .findFirst();
@@ -74,7 +74,7 @@ public final class PodStopCheck {
    * Writes what happens instead of the refused plan into an empty draft. The procedure that wanted
    * the step ends or never begins, and its operation gets the reason.
    */
-  static void refuse(Situation situation, Plan refused, String why, Draft draft) {
+  public static void refuse(Situation situation, Plan refused, String why, Draft draft) {
     draft.blocked(new Blocked(GuardId.COPIES_REMAIN, why), "stopping a pod");
     refused.currentAction().ifPresent(procedure -> end(situation, procedure, why, draft));
   }

@@ -15,17 +15,17 @@ import io.kvorum.operator.plan.ExistingData;
 import io.kvorum.operator.plan.MemberView;
 import io.kvorum.operator.plan.Plan.Reason;
 import io.kvorum.operator.plan.RestartOrder;
+import io.kvorum.operator.plan.RestorePreparation;
 import io.kvorum.operator.plan.RevisionTrials;
 import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.VolumeGrowth;
-import io.kvorum.operator.plan.procedure.RestoreInPlace;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Rung 4: quorum is not available. Nothing but missing pods on their own claims; those are also what wakes a hibernated cluster. A pod that
+ * Quorum is not available. Nothing but missing pods on their own claims; those are also what wakes a hibernated cluster. A pod that
  * serves nobody is
  * made anew when its template has changed. Only a quorum recovery that
  * the user asked for may do more. A single voter's restart passes through here as well.
@@ -49,7 +49,7 @@ public final class QuorumLoss implements Rung {
     if (situation.recovering()) {
       CurrentAction recovery = situation.currentAction().orElseThrow();
       FinishCurrent.procedure(recovery.type()).advance(situation, recovery, draft);
-      draft.current().filter(action -> RestoreInPlace.isPreparing(action) && !draft.acts()).ifPresent(restore -> keepServing(situation, restore.member(), draft));
+      draft.current().filter(action -> RestorePreparation.isPreparing(action) && !draft.acts()).ifPresent(restore -> keepServing(situation, restore.member(), draft));
       return true;
     }
     if (situation.clusterId() == 0 || situation.hibernating()) {
@@ -109,7 +109,7 @@ public final class QuorumLoss implements Rung {
   }
 
   /** Emits an Event when a loss begins and when it becomes permanent, also for a paused cluster. */
-  static void report(Situation situation, Draft draft) {
+  public static void report(Situation situation, Draft draft) {
     if (situation.quorumAvailable() || situation.clusterId() == 0 || situation.hibernating() || draft.memory().hibernated() || situation.recovering()
         || situation.cluster().isMarkedForDeletion()) {
       return;

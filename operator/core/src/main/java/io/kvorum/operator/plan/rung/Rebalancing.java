@@ -8,6 +8,7 @@ import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.SpreadSpec;
 import io.kvorum.operator.crd.UpdateSpec;
+import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.Text;
 import io.kvorum.operator.event.TransitionTime;
@@ -242,7 +243,7 @@ public final class Rebalancing implements Rung {
     if (!situation.mayBegin()) {
       return Optional.of("the move waits until " + situation.status().memory().retryAfter());
     }
-    if (situation.facts().fleetRollouts() >= Rollout.CLUSTERS_AT_ONCE) {
+    if (situation.facts().fleetRollouts() >= Defaults.CLUSTERS_AT_ONCE) {
       return Optional.of("the move waits until other clusters have been updated");
     }
     Guard.Kind kind = move.restart() ? Guard.Kind.RESTART : Guard.Kind.REMOVE;

@@ -33,7 +33,7 @@ import java.util.Set;
  * <p>A new volume does not help a pod that fails because of its template, so such a member stays.
  * So does one that refuses its data directory, because a person can undo that mistake.
  */
-final class Replacement implements Rung {
+public final class Replacement implements Rung {
   private static final Set<String> TEMPLATE_FAULTS =
       Set.of(
           "ErrImagePull",

@@ -1,6 +1,7 @@
 package io.kvorum.operator.plan.rung;
 
 import io.kvorum.operator.crd.UpdateSpec;
+import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.Trial;
@@ -25,7 +26,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Rung 13: pods of another template than the wanted one, or volumes whose file system grows only at a start (rung 15), one after the other.
+ * Pods of another template than the wanted one, or volumes whose file system grows only at a start, one after the other.
  *
  * <ol>
  *   <li>Members that leave anyway are spared it.
@@ -152,7 +153,7 @@ public final class RollingUpdate implements Rung {
       draft.progress(Reason.STABLE, names(left) + " wait for a maintenance window");
       return true;
     }
-    if (situation.facts().fleetRollouts() >= Rollout.CLUSTERS_AT_ONCE) {
+    if (situation.facts().fleetRollouts() >= Defaults.CLUSTERS_AT_ONCE) {
       draft.blocked(new Blocked(GuardId.FLEET, situation.facts().fleetRollouts() + " other clusters are being updated"), "restarting members");
       return true;
     }

@@ -12,7 +12,7 @@ import io.kvorum.operator.plan.guard.Guards;
 import io.kvorum.operator.plan.procedure.RemoveMember;
 import java.util.Optional;
 
-/** Rung 14: more voters than wanted, so one leaves. */
+/** More voters than wanted, so one leaves. */
 public final class ScaleDown implements Rung {
   @Override
   public boolean decide(Situation situation, Draft draft) {

@@ -12,7 +12,7 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Rung 12: fewer voters than wanted, so one joins. Blocked, it lets the rungs below decide: a broken member may be broken because of what the
+ * Fewer voters than wanted, so one joins. Blocked, it lets the rungs below decide: a broken member may be broken because of what the
  * rolling update
  * would correct.
  */

@@ -14,7 +14,7 @@ import java.util.Optional;
  * overtake procedures and older operations. They need only a quorum. One runs at a time: a forced
  * promotion first, and otherwise the oldest.
  */
-final class StandbyOperations implements Rung {
+public final class StandbyOperations implements Rung {
   @Override
   public boolean decide(Situation situation, Draft draft) {
     Optional<Task> next =

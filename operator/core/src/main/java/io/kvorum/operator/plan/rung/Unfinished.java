@@ -9,7 +9,7 @@ import io.kvorum.operator.plan.procedure.RemoveMember;
 import java.util.Optional;
 
 /**
- * Rung 10: a member that does not vote and that no procedure has in hand. Wanted, it is brought to the end of joining (and promoted); else it
+ * A member that does not vote and that no procedure has in hand. Wanted, it is brought to the end of joining (and promoted); else it
  * goes. One that
  * somebody else removed from the member list goes as well.
  */

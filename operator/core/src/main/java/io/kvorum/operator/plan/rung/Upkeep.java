@@ -38,7 +38,7 @@ public final class Upkeep implements Rung {
   }
 
   /** @param busy member that a procedure has in hand and that is left alone */
-  void act(Situation situation, Draft draft, String busy) {
+  public void act(Situation situation, Draft draft, String busy) {
     if (!start(situation, draft, busy) && !serve(situation, draft, busy) && !disarm(situation, draft) && !grow(situation, draft)
         && !backups(situation, draft)) {
       reload(situation, draft, busy);
@@ -46,7 +46,7 @@ public final class Upkeep implements Rung {
   }
 
   /** The members go on, while something is waited for before they stop. */
-  void keepRunning(Situation situation, Draft draft) {
+  public void keepRunning(Situation situation, Draft draft) {
     if (!EndedPods.delete(situation, draft)) {
       start(situation, draft, "");
     }
@@ -81,7 +81,7 @@ public final class Upkeep implements Rung {
     return missing.isPresent();
   }
 
-  static boolean serve(Situation situation, Draft draft, String busy) {
+  public static boolean serve(Situation situation, Draft draft, String busy) {
     boolean served = situation.voters().stream().anyMatch(voter -> voter.podReady() && voter.pod().get().servesClients());
     for (MemberView voter : situation.voters()) {
       boolean settled = !voter.name().equals(busy) && !voter.deletedByUser();

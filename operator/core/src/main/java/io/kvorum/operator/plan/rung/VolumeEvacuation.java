@@ -24,7 +24,7 @@ import java.util.Optional;
  *
  * <p>It waits for no maintenance window, update strategy or healing delay.
  */
-final class VolumeEvacuation implements Rung {
+public final class VolumeEvacuation implements Rung {
   @Override
   public boolean decide(Situation situation, Draft draft) {
     if (VolumeHealth.deleting(situation).isEmpty()) {

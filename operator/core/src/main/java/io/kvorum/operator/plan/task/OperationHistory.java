@@ -11,8 +11,8 @@ import io.kvorum.operator.crd.KvorumOperationSpec;
 import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.crd.StorageSpec;
 import io.kvorum.operator.desired.AdvisedCommand;
+import io.kvorum.operator.desired.Digest;
 import io.kvorum.operator.desired.KubernetesJson;
-import io.kvorum.operator.desired.ServerOptions;
 import io.kvorum.operator.observe.Authorship;
 import java.time.Duration;
 import java.time.Instant;
@@ -277,7 +277,7 @@ public final class OperationHistory {
   private static String formerKey(String name, String task) {
     return name.substring(0, Math.min(name.length(), 200))
         + "_"
-        + ServerOptions.sha256(name + " " + task).substring(0, 16);
+        + Digest.sha256(name + " " + task).substring(0, 16);
   }
 
   /** Whether a history with this operation must stay for a later cluster on the same PVCs. */
@@ -296,7 +296,7 @@ public final class OperationHistory {
   private static String task(KvorumOperation operation) {
     ObjectNode spec = KubernetesJson.mapper().valueToTree(operation.getSpec());
     spec.remove(List.of("ttlSecondsAfterFinished", "deadlineSeconds"));
-    return ServerOptions.sha256(spec.toString()).substring(0, 16);
+    return Digest.sha256(spec.toString()).substring(0, 16);
   }
 
   private static Instant createdAt(HasMetadata resource) {

@@ -1,5 +1,6 @@
 package io.kvorum.operator.plan.task;
 
+import io.kvorum.operator.certificates.Authority;
 import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.CurrentAction.Type;
 import io.kvorum.operator.crd.KvorumOperation;
@@ -50,7 +51,7 @@ record RotateCertificatesTask(
       return false;
     }
     String first =
-        (leavesOnly() ? Certificates.Phase.REISSUE_LEAVES : Certificates.Phase.TRUST_BOTH).name();
+        (leavesOnly() ? Authority.Phase.REISSUE_LEAVES : Authority.Phase.TRUST_BOTH).name();
     CurrentAction action =
         Steps.begin(
             Type.ROTATE_CERTIFICATES,
@@ -68,6 +69,6 @@ record RotateCertificatesTask(
   }
 
   private static boolean rotating(Situation situation) {
-    return situation.facts().certificates().phase() != Certificates.Phase.STABLE;
+    return situation.facts().certificates().phase() != Authority.Phase.STABLE;
   }
 }

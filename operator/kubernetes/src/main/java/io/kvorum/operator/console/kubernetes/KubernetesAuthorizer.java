@@ -14,8 +14,8 @@ import io.kvorum.operator.console.Caller;
 import io.kvorum.operator.console.ConsoleException;
 import io.kvorum.operator.console.ConsolePermission;
 import io.kvorum.operator.crd.Api;
-import io.kvorum.operator.desired.ServerOptions;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
+import io.kvorum.operator.desired.ClusterRef;
+import io.kvorum.operator.desired.Digest;
 import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.util.List;
@@ -69,7 +69,7 @@ public final class KubernetesAuthorizer implements Authorizer {
 
   @Override
   public Optional<Caller> authenticate(String token) {
-    return callers.get(ServerOptions.sha256(token), hash -> review(token));
+    return callers.get(Digest.sha256(token), hash -> review(token));
   }
 
   private Optional<Caller> review(String token) {

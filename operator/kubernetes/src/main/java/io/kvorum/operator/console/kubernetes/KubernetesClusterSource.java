@@ -14,15 +14,15 @@ import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.desired.PodConfig;
 import io.kvorum.operator.runtime.kubernetes.Caches;
-import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime;
+import io.kvorum.operator.runtime.kubernetes.Installation;
 import io.kvorum.operator.runtime.kubernetes.SignedRequests;
 import io.kvorum.operator.runtime.kubernetes.StoreAccessReader;
 import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.store.StoreAccess;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
 import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.util.List;
@@ -36,12 +36,12 @@ public final class KubernetesClusterSource implements ClusterSource {
   private static final Duration EVENTS_TTL = Duration.ofSeconds(5);
   private static final int CLUSTERS_MAX = 128;
 
-  private final KubernetesRuntime.Installation installation;
+  private final Installation installation;
   private final Caches caches;
   private final LoadingCache<ClusterRef, StoreAccess> access;
   private final LoadingCache<ClusterRef, List<ClusterEvent>> events;
 
-  public KubernetesClusterSource(KubernetesRuntime.Installation installation) {
+  public KubernetesClusterSource(Installation installation) {
     this.installation = installation;
     this.caches = installation.caches();
     StoreAccessReader source = new StoreAccessReader(installation);

@@ -1,7 +1,7 @@
 package io.kvorum.operator.console.kubernetes;
 
 import io.kvorum.operator.console.ConsoleServer;
-import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime;
+import io.kvorum.operator.runtime.kubernetes.Installation;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.net.PemKeyCertOptions;
@@ -67,7 +67,7 @@ public final class KubernetesConsole implements AutoCloseable {
    * @param version the operator's version
    */
   public static Optional<KubernetesConsole> open(
-      Vertx vertx, Settings settings, String version, KubernetesRuntime.Installation installation) {
+      Vertx vertx, Settings settings, String version, Installation installation) {
     ConsoleServer server =
         new ConsoleServer(
             vertx,

@@ -36,7 +36,7 @@ import java.util.stream.Stream;
  * Adopts objects that have outlived their KvorumCluster, and records what a later adoption needs.
  * It writes nothing if everything is up to date.
  */
-final class Adopter {
+public final class Adopter {
   private static final String ORPHAN_FINALIZER = "orphan";
 
   /**
@@ -47,13 +47,13 @@ final class Adopter {
   private final KubernetesClient client;
   private final Writes writes;
 
-  Adopter(KubernetesClient client, Writes writes) {
+  public Adopter(KubernetesClient client, Writes writes) {
     this.client = client;
     this.writes = writes;
   }
 
   /** Whether the pod is this member's, also if a restore has dropped its owner reference. */
-  static boolean isPodOf(KvorumMember member, Pod pod) {
+  public static boolean isPodOf(KvorumMember member, Pod pod) {
     if (!pod.getMetadata().getName().equals(member.getSpec().memberName())) {
       return false;
     }
@@ -73,7 +73,7 @@ final class Adopter {
    * Whether a restore may still deliver the CAs and the root password. The operator must not create
    * new ones meanwhile.
    */
-  static boolean awaitsRestore(Observation seen) {
+  public static boolean awaitsRestore(Observation seen) {
     KvorumCluster cluster = seen.cluster();
     if (seen.inventory().recordedClusterId() == 0
         || !AdoptionAnnotations.ofCluster(cluster).isEmpty()) {
@@ -91,7 +91,7 @@ final class Adopter {
    * before the operator looks. The metrics Service, which has no other owner, still shows it then:
    * any other deletion leaves its owner reference or deletes it.
    */
-  boolean isOrphaned(KvorumCluster cluster, List<KvorumMember> members) {
+  public boolean isOrphaned(KvorumCluster cluster, List<KvorumMember> members) {
     if (!cluster.isMarkedForDeletion()) {
       return false;
     }
@@ -116,7 +116,7 @@ final class Adopter {
   }
 
   /** Gives members and pods their owners back, and keeps the annotations of the PVCs current. */
-  void apply(Observation seen, List<Pod> pods, List<PersistentVolumeClaim> claims) {
+  public void apply(Observation seen, List<Pod> pods, List<PersistentVolumeClaim> claims) {
     KvorumCluster cluster = seen.cluster();
     for (KvorumMember member : seen.members()) {
       if (!member.isMarkedForDeletion()) {
@@ -148,7 +148,7 @@ final class Adopter {
   }
 
   /** Returns the KvorumCluster as it is stored afterwards. */
-  KvorumCluster record(KvorumCluster cluster) {
+  public KvorumCluster record(KvorumCluster cluster) {
     Map<String, String> wanted = new HashMap<>(AdoptionAnnotations.ofCluster(cluster));
     wanted.putAll(InitialBootstrap.missingAnnotations(cluster));
     if (cluster.isMarkedForDeletion() || hasAnnotations(cluster, wanted)) {
@@ -168,7 +168,7 @@ final class Adopter {
   }
 
   /** Makes a PVC that was kept the PVC of a member again. */
-  void takeBack(PersistentVolumeClaim claim) {
+  public void takeBack(PersistentVolumeClaim claim) {
     Map<String, String> annotations = new HashMap<>();
     annotations.put(ClusterKeys.STOPPED_LAST.name(), null);
     annotations.put(ClusterKeys.RETAINED.name(), null);

@@ -8,8 +8,8 @@ import io.kvorum.operator.crd.BootstrapSpec;
 import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumMember;
+import io.kvorum.operator.desired.Digest;
 import io.kvorum.operator.desired.PodConfig;
-import io.kvorum.operator.desired.ServerOptions;
 import io.kvorum.operator.observe.Inventory;
 import io.kvorum.operator.observe.Inventory.BootstrapMatch;
 import io.kvorum.operator.observe.Inventory.State;
@@ -27,13 +27,13 @@ import java.util.regex.Pattern;
  * The annotations by which a cluster is recognised without its status. Backup tools and GitOps
  * controllers keep labels and annotations, but drop status, uids and owner references. Pure.
  */
-final class AdoptionAnnotations {
+public final class AdoptionAnnotations {
   private static final int HASH_LENGTH = 16;
 
   private AdoptionAnnotations() {}
 
   /** Returns the annotations of the KvorumCluster; none before it has a cluster id. */
-  static Map<String, String> ofCluster(KvorumCluster cluster) {
+  public static Map<String, String> ofCluster(KvorumCluster cluster) {
     String id = clusterId(cluster);
     return id.isEmpty()
         ? Map.of()
@@ -45,7 +45,7 @@ final class AdoptionAnnotations {
   }
 
   /** Returns the annotations of a member's PVC; none unless the member is in this cluster. */
-  static Map<String, String> ofClaim(KvorumCluster cluster, KvorumMember member) {
+  public static Map<String, String> ofClaim(KvorumCluster cluster, KvorumMember member) {
     CurrentAction action = cluster.getStatus() == null ? null : cluster.getStatus().currentAction();
     // During a recovery the cluster id changes before the former members are discarded.
     boolean recovering =
@@ -63,7 +63,7 @@ final class AdoptionAnnotations {
     return annotations;
   }
 
-  static Inventory inventory(
+  public static Inventory inventory(
       KvorumCluster cluster,
       List<KvorumMember> members,
       List<PersistentVolumeClaim> claims,
@@ -132,6 +132,6 @@ final class AdoptionAnnotations {
     BootstrapSpec bootstrap = cluster.getSpec().bootstrap();
     return bootstrap == null
         ? "none"
-        : ServerOptions.sha256(Serialization.asJson(bootstrap)).substring(0, HASH_LENGTH);
+        : Digest.sha256(Serialization.asJson(bootstrap)).substring(0, HASH_LENGTH);
   }
 }

@@ -7,8 +7,8 @@ import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.desired.Digest;
 import io.kvorum.operator.desired.Names;
-import io.kvorum.operator.desired.ServerOptions;
 import io.kvorum.operator.desired.SpecMetadata;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.runtime.RefusedException;
@@ -30,7 +30,7 @@ import java.util.function.Function;
  * Otherwise it is read when an informer has another version, or without an informer once a minute, and applied again only if somebody has changed or deleted it. One instance for each
  * cluster; not safe for several threads.
  */
-final class Applier {
+public final class Applier {
   private static final Duration REPAIR = Duration.ofMinutes(1);
   private static final int ATTEMPTS_MAX = 5;
 
@@ -50,7 +50,7 @@ final class Applier {
    */
   private record Applied(String text, Instant at, ObjectMeta metadata, String content, Instant checked, String version) {}
 
-  Applier(KubernetesClient client, RefusalTracker refusals, Clock clock) {
+  public Applier(KubernetesClient client, RefusalTracker refusals, Clock clock) {
     this(client, refusals, clock, _ -> Optional.empty(), _ -> {});
   }
 
@@ -58,7 +58,7 @@ final class Applier {
    * @param versions see {@link Caches#version}
    * @param recreated gets the kind and name of each object that was deleted and has been created again
    */
-  Applier(KubernetesClient client, RefusalTracker refusals, Clock clock, Function<HasMetadata, Optional<String>> versions, Consumer<String> recreated) {
+  public Applier(KubernetesClient client, RefusalTracker refusals, Clock clock, Function<HasMetadata, Optional<String>> versions, Consumer<String> recreated) {
     this.versions = versions;
     this.recreated = recreated;
     this.client = client;
@@ -71,7 +71,7 @@ final class Applier {
    *
    * @throws RefusedException when the name is somebody else's or the API server does not take it; noted already
    */
-  void apply(HasMetadata wanted) {
+  public void apply(HasMetadata wanted) {
     unwatched |= wanted instanceof GenericKubernetesResource;
     String text = hash(wanted);
     Applied before = applied.get(RefusalTracker.name(wanted));
@@ -99,7 +99,7 @@ final class Applier {
   }
 
   /** Whether it has applied another project's kind, for which there is no informer. */
-  boolean hasUnwatched() {
+  public boolean hasUnwatched() {
     return unwatched;
   }
 
@@ -112,11 +112,11 @@ final class Applier {
   }
 
   private static String hash(Object value) {
-    return ServerOptions.sha256(Serialization.asJson(value));
+    return Digest.sha256(Serialization.asJson(value));
   }
 
   /** As {@link #apply}, also when it was applied a moment ago: somebody may have deleted it since. */
-  void applyNow(HasMetadata wanted) {
+  public void applyNow(HasMetadata wanted) {
     forget(wanted);
     apply(wanted);
   }
@@ -163,7 +163,7 @@ final class Applier {
    *
    * @throws RefusedException when the API server does not let it be deleted; noted already
    */
-  boolean remove(HasMetadata former) {
+  public boolean remove(HasMetadata former) {
     forget(former);
     HasMetadata found = found(former);
     boolean ours = found != null && Ownership.of(found, former) == Ownership.Owner.OURS;
@@ -175,7 +175,7 @@ final class Applier {
    *
    * @throws RefusedException when its name is somebody else's; noted already
    */
-  void requireFree(HasMetadata wanted) {
+  public void requireFree(HasMetadata wanted) {
     HasMetadata found = refusals.writing(wanted, false, () -> client.resource(wanted).get());
     if (found != null && Ownership.of(found, wanted) != Ownership.Owner.OURS) {
       throw refusals.taken(wanted, found);
@@ -192,7 +192,7 @@ final class Applier {
   }
 
   /** Whether this very text was applied, and this long ago. */
-  boolean isOlder(HasMetadata wanted, Duration age) {
+  public boolean isOlder(HasMetadata wanted, Duration age) {
     Applied before = applied.get(RefusalTracker.name(wanted));
     return before != null && before.text.equals(hash(wanted)) && clock.instant().isAfter(before.at.plus(age));
   }

@@ -46,7 +46,7 @@ public final class BackupObjects {
   }
 
   /** Follows the steps of {@link DeltaReduction}. Each write names the version that was read, and a conflict ends the pass. */
-  static void record(KubernetesClient client, BackupAction.RecordDeltas step, List<KvorumBackup> all) {
+  public static void record(KubernetesClient client, BackupAction.RecordDeltas step, List<KvorumBackup> all) {
     KvorumBackup base = client.resource(step.base()).get();
     if (base == null || !base.getMetadata().getResourceVersion().equals(step.base().getMetadata().getResourceVersion())) {
       return;
@@ -65,7 +65,7 @@ public final class BackupObjects {
   }
 
   /** Searches the API server for a recorded delta, one page at a time. */
-  static Optional<KvorumBackup> recorded(KubernetesClient client, String namespace, String name) {
+  public static Optional<KvorumBackup> recorded(KubernetesClient client, String namespace, String name) {
     String next = null;
     do {
       var page = client.resources(KvorumBackup.class).inNamespace(namespace).list(new ListOptionsBuilder().withLimit(PAGE).withContinue(next).build());
@@ -99,7 +99,7 @@ public final class BackupObjects {
   }
 
   /** Nothing can be made in it any more. */
-  static boolean namespaceEnds(KubernetesClient client, String namespace) {
+  public static boolean namespaceEnds(KubernetesClient client, String namespace) {
     Namespace found = client.namespaces().withName(namespace).get();
     return found == null || found.getMetadata().getDeletionTimestamp() != null;
   }

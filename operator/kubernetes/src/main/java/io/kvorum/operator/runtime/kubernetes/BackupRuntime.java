@@ -68,7 +68,7 @@ public final class BackupRuntime {
   private final EventPublisher events;
   private final OrphanMarkers markers;
 
-  public BackupRuntime(KubernetesRuntime.Installation installation, BackupCaches caches) {
+  public BackupRuntime(Installation installation, BackupCaches caches) {
     this.client = installation.client();
     this.caches = caches;
     this.defaults = installation.defaults();

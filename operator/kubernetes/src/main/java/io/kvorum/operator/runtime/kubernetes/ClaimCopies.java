@@ -20,28 +20,28 @@ import java.util.Optional;
  * the recovery, whose user has acknowledged the loss of data, goes on without. No object tells whether a driver can clone: one that reports a failure, or is not done
  * in time, is not waited for.
  */
-final class ClaimCopies {
+public final class ClaimCopies {
   private final KubernetesClient client;
   /** How long a copy may take. */
-  static final Duration PATIENCE = Duration.ofMinutes(5);
+  public static final Duration PATIENCE = Duration.ofMinutes(5);
 
   /** After a failure was reported: some go away by themselves. */
-  static final Duration AFTER_FAILURE = Duration.ofSeconds(30);
+  public static final Duration AFTER_FAILURE = Duration.ofSeconds(30);
 
   private final Writes writes;
   private final Clock clock;
 
-  ClaimCopies(KubernetesClient client, Writes writes, Clock clock) {
+  public ClaimCopies(KubernetesClient client, Writes writes, Clock clock) {
     this.client = client;
     this.writes = writes;
     this.clock = clock;
   }
 
-  static boolean isCopy(PersistentVolumeClaim claim) {
+  public static boolean isCopy(PersistentVolumeClaim claim) {
     return claim.getMetadata().getName().endsWith(Names.copyOf(""));
   }
 
-  void copy(KvorumCluster cluster, String member, PersistentVolumeClaim original, String memberId) {
+  public void copy(KvorumCluster cluster, String member, PersistentVolumeClaim original, String memberId) {
     PersistentVolumeClaim copy =
         client.persistentVolumeClaims().inNamespace(original.getMetadata().getNamespace()).withName(Names.copyOf(original.getMetadata().getName())).get();
     if (copy != null && Ownership.of(copy, Storage.copy(cluster, member, original, memberId)) != Ownership.Owner.OURS) {

@@ -18,7 +18,7 @@ import java.util.Set;
  * Asks claims for more, and tells why one does not get it: the API server refused (a storage class that cannot expand, a resource quota), or the driver or the
  * kubelet failed. Refusals are kept for the life of this process, one for each claim. Not safe for several threads.
  */
-final class ClaimGrowth {
+public final class ClaimGrowth {
   private static final int UNPROCESSABLE = 422;
   private static final int LONGEST = 512;
 
@@ -34,12 +34,12 @@ final class ClaimGrowth {
 
   private record Refused(Quantity size, ResizeProblem problem) {}
 
-  ClaimGrowth(Writes writes, Clock clock) {
+  public ClaimGrowth(Writes writes, Clock clock) {
     this.writes = writes;
     this.clock = clock;
   }
 
-  void ask(PersistentVolumeClaim claim, Quantity size) {
+  public void ask(PersistentVolumeClaim claim, Quantity size) {
     try {
       writes.patch(claim, Map.of("spec", Map.of("resources", Map.of("requests", Map.of("storage", size.toString())))));
       refused.remove(claim.getMetadata().getUid());
@@ -53,7 +53,7 @@ final class ClaimGrowth {
   }
 
   /** The refusal of another size is no problem, and neither is the failure of a volume that has the wanted size. */
-  Optional<ResizeProblem> problem(PersistentVolumeClaim claim, Quantity wanted) {
+  public Optional<ResizeProblem> problem(PersistentVolumeClaim claim, Quantity wanted) {
     Refused refusal = refused.get(claim.getMetadata().getUid());
     if (refusal != null && refusal.size().compareTo(wanted) == 0) {
       return Optional.of(refusal.problem());

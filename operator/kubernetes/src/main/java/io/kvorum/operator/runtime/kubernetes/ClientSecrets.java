@@ -6,9 +6,9 @@ import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.operator.crd.KvorumCluster;
-import io.kvorum.operator.inject.Injection;
 import io.kvorum.operator.shared.keys.InjectionKeys;
 import io.kvorum.operator.shared.keys.UserKeys;
+import io.kvorum.operator.workload.AgentContainer;
 import io.kvorum.operator.workload.Declaration;
 import java.net.HttpURLConnection;
 import java.util.ArrayList;
@@ -57,7 +57,7 @@ final class ClientSecrets {
                     .withLabel(InjectionKeys.INJECT.name(), cluster.getMetadata().getName())
                     .list()
                     .getItems())
-        .filter(pod -> !Surroundings.pod(pod).ended() && Injection.hasAgentWithoutCertificate(pod))
+        .filter(pod -> !Surroundings.pod(pod).ended() && AgentContainer.lacksCertificate(pod))
         .map(Pod::getMetadata)
         .filter(
             pod ->

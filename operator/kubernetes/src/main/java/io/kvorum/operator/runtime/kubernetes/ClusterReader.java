@@ -12,12 +12,12 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumMember;
 import io.kvorum.operator.crd.KvorumMemberSpec;
 import io.kvorum.operator.crd.KvorumOperation;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.observe.Observation;
 import io.kvorum.operator.observe.Observation.ClaimState;
 import io.kvorum.operator.observe.Observation.NodeState;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.RestoreSources;
-import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime.Target;
 import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -39,7 +39,7 @@ final class ClusterReader {
   private final KubernetesClient client;
   private final Caches caches;
   private final Clock clock;
-  private final Target target;
+  private final ClusterRef target;
   private final LocalVolumes localVolumes;
   private final ClaimGrowth growth;
   private final VolumeDeletions deletions;
@@ -48,7 +48,7 @@ final class ClusterReader {
       KubernetesClient client,
       Caches caches,
       Clock clock,
-      Target target,
+      ClusterRef target,
       LocalVolumes localVolumes,
       ClaimGrowth growth) {
     this.client = client;

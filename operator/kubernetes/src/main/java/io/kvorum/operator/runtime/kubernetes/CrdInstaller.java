@@ -120,7 +120,7 @@ public final class CrdInstaller {
   }
 
   /** Returns the CRD that was built into this operator. */
-  static CustomResourceDefinition bundled(Class<? extends CustomResource<?, ?>> kind) {
+  public static CustomResourceDefinition bundled(Class<? extends CustomResource<?, ?>> kind) {
     try (InputStream file =
         CrdInstaller.class.getResourceAsStream(
             "/crds/" + CustomResource.getCRDName(kind) + ".yaml")) {

@@ -8,8 +8,8 @@ import io.fabric8.kubernetes.api.model.ObjectReferenceBuilder;
 import io.fabric8.kubernetes.api.model.events.v1.EventBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kvorum.operator.desired.Digest;
 import io.kvorum.operator.desired.Names;
-import io.kvorum.operator.desired.ServerOptions;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.event.Text;
 import java.net.HttpURLConnection;
@@ -44,7 +44,7 @@ public final class EventPublisher {
   }
 
   /** @param about the object that the Event belongs to */
-  void publish(PlannedEvent event, HasMetadata about) {
+  public void publish(PlannedEvent event, HasMetadata about) {
     publish(event, about, new ObjectMetaBuilder().withGenerateName(about.getMetadata().getName() + "-"));
   }
 
@@ -60,7 +60,7 @@ public final class EventPublisher {
 
   /** As above, once for each of these. */
   public void publishOnce(PlannedEvent event, HasMetadata about, String which) {
-    String once = ServerOptions.sha256(about.getMetadata().getUid() + event.reason() + which).substring(0, ONCE);
+    String once = Digest.sha256(about.getMetadata().getUid() + event.reason() + which).substring(0, ONCE);
     publish(event, about, new ObjectMetaBuilder().withName(Names.shortened(about.getMetadata().getName(), NAME - ONCE - 1) + "." + once));
   }
 

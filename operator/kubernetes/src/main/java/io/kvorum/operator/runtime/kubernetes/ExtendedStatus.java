@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Optional;
 
 /** Decides whether an operation or schedule gets conditions, on which older clients fail. */
-final class ExtendedStatus {
+public final class ExtendedStatus {
   private ExtendedStatus() {}
 
   /** If the resource's cluster does not exist, the other clusters of its namespace decide. */
-  static boolean isWanted(
+  public static boolean isWanted(
       KubernetesClient client, Optional<KvorumCluster> cluster, HasMetadata resource) {
     String namespace = resource.getMetadata().getNamespace();
     List<KvorumCluster> deciding =

@@ -6,6 +6,7 @@ import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumUser;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.runtime.StoreUsers;
 import io.kvorum.operator.store.StoreAdmin.Endpoint;
 import io.kvorum.operator.store.StoreAdmin.StoreException;
@@ -16,7 +17,6 @@ import io.kvorum.operator.users.UserObservation;
 import io.kvorum.operator.users.UserPlanner;
 import io.kvorum.operator.workload.Account;
 import io.kvorum.operator.workload.AgentSecret;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.kvorum.operator.workload.Users;
 import io.kvorum.operator.workload.Workload;
 import java.util.List;
@@ -30,14 +30,14 @@ import java.util.TreeMap;
  * thread-safe.
  */
 final class InheritedUserKeeper {
-  private final KubernetesRuntime.Installation installation;
+  private final Installation installation;
   private final WorkloadCaches workloads;
   private final Optional<? extends UserCaches> caches;
   private final StoreUsers store;
   private final ClusterRef ref;
 
   InheritedUserKeeper(
-      KubernetesRuntime.Installation installation,
+      Installation installation,
       WorkloadCaches workloads,
       Optional<? extends UserCaches> caches,
       StoreUsers store,

@@ -34,7 +34,7 @@ import java.util.TreeMap;
  * <p>Only the command's own output becomes a report. A pod that is refused, cannot start, is killed
  * or has no readable log is a problem for the user, and is tried again.
  */
-final class Inspections {
+public final class Inspections {
   /** A pod may be pending for this long without a problem, and a failed one is retried after it. */
   static final Duration PATIENCE = Duration.ofSeconds(30);
 
@@ -48,7 +48,7 @@ final class Inspections {
   private List<Pod> seen = List.of();
   private boolean begun;
 
-  Inspections(KubernetesClient client, Writes writes, Clock clock) {
+  public Inspections(KubernetesClient client, Writes writes, Clock clock) {
     this.client = client;
     this.writes = writes;
     this.clock = clock;
@@ -74,7 +74,7 @@ final class Inspections {
   }
 
   /** Returns what was found so far. */
-  List<DataReport> reports(KvorumCluster cluster, List<PersistentVolumeClaim> claims) {
+  public List<DataReport> reports(KvorumCluster cluster, List<PersistentVolumeClaim> claims) {
     seen = pods(cluster);
     begun |= !seen.isEmpty();
     for (Pod pod : seen) {
@@ -94,7 +94,7 @@ final class Inspections {
     return List.copyOf(reports.values());
   }
 
-  Map<String, String> problems() {
+  public Map<String, String> problems() {
     return Map.copyOf(problems);
   }
 
@@ -168,7 +168,7 @@ final class Inspections {
    * The command's own container decides: an injected sidecar can keep the pod running, or make it
    * fail.
    */
-  static String phase(Pod pod) {
+  public static String phase(Pod pod) {
     if (pod.getStatus() == null) {
       return "";
     }

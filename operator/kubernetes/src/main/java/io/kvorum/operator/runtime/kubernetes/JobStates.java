@@ -11,7 +11,6 @@ import io.kvorum.operator.backup.JobState;
 import io.kvorum.operator.backup.JobState.Phase;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.desired.BackupJob;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.shared.keys.BackupKeys;
 import java.util.Comparator;
 import java.util.List;
@@ -32,7 +31,7 @@ final class JobStates {
     String name = job.getMetadata().getName();
     String number = name.substring(name.lastIndexOf('-') + 1);
     return number.matches("[0-9]{1,6}") && Stream.of(BackupJob.Kind.values())
-        .anyMatch(kind -> kind.text().equals(job.getMetadata().getLabels().get(BackupKeys.BACKUP_JOB.name())) && name.equals(Names.backupJob(backup, kind, Integer.parseInt(number))));
+        .anyMatch(kind -> kind.text().equals(job.getMetadata().getLabels().get(BackupKeys.BACKUP_JOB.name())) && name.equals(BackupJob.name(backup, kind, Integer.parseInt(number))));
   }
 
   /** A running Job with the last line of progress in its log. Nothing else of a log is shown: more people may read a status. */

@@ -30,7 +30,7 @@ import java.util.Optional;
  * KvorumCluster, so that it survives the loss of any of them. The members' copies come first,
  * because users replace the KvorumCluster with manifests of their own. Not thread-safe.
  */
-final class KubernetesRevisions implements RevisionStore {
+public final class KubernetesRevisions implements RevisionStore {
   private final KubernetesClient client;
   private final Writes writes;
   private final KvorumCluster cluster;
@@ -39,7 +39,7 @@ final class KubernetesRevisions implements RevisionStore {
   private final Defaults defaults;
   private Optional<RevisionRecord> record;
 
-  KubernetesRevisions(
+  public KubernetesRevisions(
       KubernetesClient client,
       Writes writes,
       KvorumCluster cluster,
@@ -76,7 +76,7 @@ final class KubernetesRevisions implements RevisionStore {
    *
    * @param current the cluster with the status that was last written, which may accept a version
    */
-  Effective effective(String member, KvorumCluster current) {
+  public Effective effective(String member, KvorumCluster current) {
     return record
         .map(found -> found.effective(member, current, defaults))
         .orElseGet(() -> new Effective(current, defaults));

@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.operator.backup.BackupAction;
+import io.kvorum.operator.certificates.Authority;
 import io.kvorum.operator.certificates.Issuer;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumCluster;
@@ -15,7 +16,7 @@ import io.kvorum.operator.crd.KvorumMember;
 import io.kvorum.operator.crd.KvorumMemberStatus;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.desired.AuthAtStart;
-import io.kvorum.operator.desired.Defaults;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.desired.MemberConfig;
 import io.kvorum.operator.desired.MemberPod;
 import io.kvorum.operator.desired.Names;
@@ -29,7 +30,6 @@ import io.kvorum.operator.observe.Observation.Certificates;
 import io.kvorum.operator.observe.Observation.NodeState;
 import io.kvorum.operator.observe.Observation.PodState;
 import io.kvorum.operator.observe.Placement;
-import io.kvorum.operator.observe.RestoreSources;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.observe.Successor;
 import io.kvorum.operator.plan.Action;
@@ -46,8 +46,6 @@ import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.status.Refusal;
 import io.kvorum.operator.store.StoreAccess;
 import io.kvorum.operator.store.StoreAdmin;
-import java.security.SecureRandom;
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
@@ -57,7 +55,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -75,7 +72,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
   private static final int FEW_NODES = 500;
 
   private final Installation installation;
-  private final Target target;
+  private final ClusterRef target;
   private final KubernetesClient client;
   private final RefusalTracker refusals;
   private final Writes writes;
@@ -110,51 +107,14 @@ public final class KubernetesRuntime implements ClusterRuntime {
   private boolean fewNodes;
   private Optional<Map<String, String>> readVersions = Optional.empty();
 
-  /** Which cluster. */
-  public record Target(String namespace, String name) {}
-
-  /**
-   * What all clusters share.
-   *
-   * @param instance name of this operator's pod
-   * @param leads whether this process holds the lease at the moment
-   * @param rollouts which clusters are being rolled
-   * @param namespace of the operator's pod; empty outside of Kubernetes
-   */
-  public record Installation(
-      KubernetesClient client, Caches caches, Defaults defaults, Clock clock, SecureRandom random, String instance, BooleanSupplier leads, RolloutLimiter rollouts,
-      String namespace, RestoreSources restoreSources) {
-    public Installation(
-        KubernetesClient client, Caches caches, Defaults defaults, Clock clock, SecureRandom random, String instance, BooleanSupplier leads, String namespace) {
-      this(client, caches, defaults, clock, random, instance, leads, new RolloutLimiter(), namespace, RestoreSources.ANY);
-    }
-
-    /** Returns this installation with another rule for restores. */
-    public Installation restoringFrom(RestoreSources sources) {
-      return new Installation(client, caches, defaults, clock, random, instance, leads, rollouts, namespace, sources);
-    }
-
-    /** The only one: it needs no lease. */
-    public Installation(KubernetesClient client, Caches caches, Defaults defaults, Clock clock, SecureRandom random, String instance) {
-      this(client, caches, defaults, clock, random, instance, () -> true, "");
-    }
-  }
-
   /** There is no such cluster any more. */
   public static final class GoneException extends RuntimeException {
-    GoneException(Target target) {
+    GoneException(ClusterRef target) {
       super(target.namespace() + "/" + target.name() + " is gone");
     }
   }
 
-  /** Other clusters took the last places while this one decided to be rolled: no member was touched, and the next pass sees them. */
-  public static final class RolloutLimitException extends RuntimeException {
-    RolloutLimitException(Target target) {
-      super(target.namespace() + "/" + target.name() + " waits until other clusters have been updated");
-    }
-  }
-
-  public KubernetesRuntime(Installation installation, Target target) {
+  public KubernetesRuntime(Installation installation, ClusterRef target) {
     this.installation = installation;
     this.target = target;
     this.client = installation.client();
@@ -556,7 +516,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
   }
 
   @Override
-  public void rotateCertificates(Certificates.Phase phase) {
+  public void rotateCertificates(Authority.Phase phase) {
     certificates.rotate(cluster, members, phase);
   }
 

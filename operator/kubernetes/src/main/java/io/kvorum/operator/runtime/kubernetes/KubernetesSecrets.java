@@ -26,7 +26,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /** Secrets of the API server. */
-final class KubernetesSecrets implements SecretStore {
+public final class KubernetesSecrets implements SecretStore {
   /** Some load balancers list every node. */
   private static final int ADDRESSES_MAX = 32;
 
@@ -41,17 +41,17 @@ final class KubernetesSecrets implements SecretStore {
   private Optional<List<Secret>> cached = Optional.empty();
   private List<Secret> lastRead = List.of();
 
-  KubernetesSecrets(KubernetesClient client, Applier applier) {
+  public KubernetesSecrets(KubernetesClient client, Applier applier) {
     this.client = client;
     this.applier = applier;
   }
 
   /** Makes reads use these labelled Secrets instead of listing them, or list them again. */
-  void useCached(Optional<List<Secret>> labelled) {
+  public void useCached(Optional<List<Secret>> labelled) {
     cached = labelled;
   }
 
-  Map<String, String> lastReadVersions() {
+  public Map<String, String> lastReadVersions() {
     return Caches.versions(lastRead);
   }
 

@@ -25,7 +25,7 @@ import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.dns.ClusterDns;
 import io.kvorum.operator.inject.InjectionContext;
 import io.kvorum.operator.webhook.WebhookObjects;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.workload.Workload;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;

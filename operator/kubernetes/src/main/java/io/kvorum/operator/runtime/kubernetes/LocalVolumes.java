@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  * <p>A volume that is tied to a zone never counts: an autoscaler can bring a node back to that
  * zone.
  */
-final class LocalVolumes {
+public final class LocalVolumes {
   /**
    * Local volume drivers pin a volume by the hostname label, or by a label of their own like this.
    */
@@ -37,12 +37,12 @@ final class LocalVolumes {
   /** The node affinity of a PV cannot change. Only the PVs of the latest call are kept. */
   private Map<String, List<NodeSelectorTerm>> affinities = Map.of();
 
-  LocalVolumes(KubernetesClient client) {
+  public LocalVolumes(KubernetesClient client) {
     this.client = client;
   }
 
   /** Returns the names of those of the PVCs that none of the nodes can mount. */
-  Set<String> gone(List<PersistentVolumeClaim> claims, List<Node> nodes) {
+  public Set<String> gone(List<PersistentVolumeClaim> claims, List<Node> nodes) {
     Map<String, List<NodeSelectorTerm>> read = new HashMap<>();
     Set<String> gone = new HashSet<>();
     for (PersistentVolumeClaim claim : claims) {
@@ -69,7 +69,7 @@ final class LocalVolumes {
   }
 
   /** Returns a PV, or nothing if it does not exist or the operator may not read it. */
-  static Optional<PersistentVolume> read(KubernetesClient client, String name) {
+  public static Optional<PersistentVolume> read(KubernetesClient client, String name) {
     try {
       return Optional.ofNullable(client.persistentVolumes().withName(name).get());
     } catch (KubernetesClientException e) {
@@ -81,7 +81,7 @@ final class LocalVolumes {
   }
 
   /** Whether another node can mount the volume and find the same data on it. */
-  static boolean canMove(PersistentVolume volume) {
+  public static boolean canMove(PersistentVolume volume) {
     var affinity = volume.getSpec().getNodeAffinity();
     List<NodeSelectorTerm> terms =
         affinity == null || affinity.getRequired() == null

@@ -11,12 +11,12 @@ import io.kvorum.operator.crd.KvorumMember;
 import io.kvorum.operator.crd.KvorumMemberSpec;
 import io.kvorum.operator.crd.KvorumMemberStatus;
 import io.kvorum.operator.crd.StorageSpec;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.PodConfig;
 import io.kvorum.operator.desired.Storage;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.runtime.Owners;
-import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime.Target;
 import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.HashMap;
 import java.util.List;
@@ -26,7 +26,7 @@ import java.util.Optional;
 /** Creates, adopts and releases the KvorumMembers of one cluster and their PVCs. */
 final class MemberLifecycle {
   private final KubernetesClient client;
-  private final Target target;
+  private final ClusterRef target;
   private final ClusterReader reader;
   private final Writes writes;
   private final Adopter adopter;
@@ -34,7 +34,7 @@ final class MemberLifecycle {
 
   MemberLifecycle(
       KubernetesClient client,
-      Target target,
+      ClusterRef target,
       ClusterReader reader,
       Writes writes,
       Adopter adopter,

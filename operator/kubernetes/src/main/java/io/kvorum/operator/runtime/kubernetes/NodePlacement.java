@@ -24,7 +24,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** Finds the nodes that could take a member. Not thread-safe. */
-final class NodePlacement {
+public final class NodePlacement {
   /** A move names at most so many nodes, so more that are equally good would change nothing. */
   private static final int ALIKE_MAX = 32;
 
@@ -41,11 +41,11 @@ final class NodePlacement {
    *
    * @param readVolume returns a PV by its name, or nothing if the operator may not read it
    */
-  NodePlacement(Function<String, Optional<PersistentVolume>> readVolume) {
+  public NodePlacement(Function<String, Optional<PersistentVolume>> readVolume) {
     this.readVolume = readVolume;
   }
 
-  Placement observe(
+  public Placement observe(
       KvorumCluster cluster,
       Defaults defaults,
       List<Node> all,

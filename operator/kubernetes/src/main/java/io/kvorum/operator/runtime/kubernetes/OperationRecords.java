@@ -70,7 +70,7 @@ public final class OperationRecords {
    * Returns the operation as it is now, if the cluster's reconcile may see it. OperationAdmission
    * ends the others. With a cached one, the write of its next step could conflict.
    */
-  Optional<KvorumOperation> admitted(KvorumCluster cluster, KvorumOperation cached) {
+  public Optional<KvorumOperation> admitted(KvorumCluster cluster, KvorumOperation cached) {
     return read(cached)
         .filter(found -> !found.known().phase().isFinal())
         .filter(

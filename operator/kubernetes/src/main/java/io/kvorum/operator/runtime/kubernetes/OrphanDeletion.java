@@ -10,14 +10,15 @@ import java.util.List;
  * A deletion with {@code --cascade=orphan} can begin during a reconcile. An object that got its
  * owner back then would be deleted with the cluster, and so might the volumes.
  */
-final class OrphanDeletion {
+public final class OrphanDeletion {
   private OrphanDeletion() {}
 
   /**
    * Whether the object must stay without this owner. The answer holds only for a write that has the
    * object's resource version as its precondition.
    */
-  static boolean mayHaveRemoved(KubernetesClient client, OwnerReference owner, HasMetadata object) {
+  public static boolean mayHaveRemoved(
+      KubernetesClient client, OwnerReference owner, HasMetadata object) {
     List<OwnerReference> owners = object.getMetadata().getOwnerReferences();
     if (!owner.getKind().equals(HasMetadata.getKind(KvorumCluster.class))
         || owners.stream().anyMatch(one -> one.getUid().equals(owner.getUid()))) {

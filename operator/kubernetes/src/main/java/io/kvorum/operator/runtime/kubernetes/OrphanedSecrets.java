@@ -6,7 +6,7 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.shared.keys.InjectionKeys;
 import io.kvorum.operator.workload.AgentSecret;
 import io.kvorum.operator.workload.Declaration;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.workload.Workload;
 import io.kvorum.operator.workload.WorkloadObservation.Owner;
 import io.kvorum.operator.workload.WorkloadScope;

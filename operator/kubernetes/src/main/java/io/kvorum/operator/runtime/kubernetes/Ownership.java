@@ -20,11 +20,11 @@ import java.util.stream.Collectors;
  * Determines who owns an existing object that has the name of a desired one. A name proves nothing,
  * and the operator changes or deletes only its own objects. Pure.
  */
-final class Ownership {
+public final class Ownership {
   private Ownership() {}
 
   /** The owner of an object. */
-  enum Owner {
+  public enum Owner {
     /** This cluster or member. */
     OURS,
     /**
@@ -39,7 +39,7 @@ final class Ownership {
    *
    * @param wanted the object as the operator would write it, with its owner reference
    */
-  static Owner of(HasMetadata found, HasMetadata wanted) {
+  public static Owner of(HasMetadata found, HasMetadata wanted) {
     List<OwnerReference> owners = found.getMetadata().getOwnerReferences();
     List<OwnerReference> ours = wanted.getMetadata().getOwnerReferences();
     if (owners.stream()
@@ -71,7 +71,7 @@ final class Ownership {
    * Returns the owner of a KvorumMember with the cluster's label. Without a controller reference
    * its spec decides, because foreground deletions and restore tools remove owner references.
    */
-  static Owner ofMember(KvorumMember found, KvorumCluster cluster) {
+  public static Owner ofMember(KvorumMember found, KvorumCluster cluster) {
     if (!found.getSpec().clusterName().equals(cluster.getMetadata().getName())
         || !found.getSpec().memberName().equals(found.getMetadata().getName())) {
       return Owner.OTHERS;
@@ -86,7 +86,7 @@ final class Ownership {
   }
 
   /** Whether the labels say that the operator made the object for this cluster. */
-  static boolean isManagedFor(HasMetadata found, String cluster) {
+  public static boolean isManagedFor(HasMetadata found, String cluster) {
     return managed(found) && cluster.equals(labels(found).get(ClusterKeys.CLUSTER.name()));
   }
 
@@ -132,7 +132,7 @@ final class Ownership {
   }
 
   /** Describes the object's owners for an error message. */
-  static String describeOwner(HasMetadata found) {
+  public static String describeOwner(HasMetadata found) {
     List<OwnerReference> owners = found.getMetadata().getOwnerReferences();
     return owners.isEmpty()
         ? "it exists already and does not belong to this cluster"

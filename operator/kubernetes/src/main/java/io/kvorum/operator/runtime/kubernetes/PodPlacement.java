@@ -22,13 +22,13 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** Adapts a member's new pod to the nodes, to its volume, and to a move that is under way. */
-record PodPlacement(KvorumCluster cluster, List<KvorumMember> members, List<Node> nodes) {
+public record PodPlacement(KvorumCluster cluster, List<KvorumMember> members, List<Node> nodes) {
   /**
    * Returns the pod with its final spread constraints.
    *
    * @param volume reads the member's PV, if it has one
    */
-  Pod spread(
+  public Pod spread(
       Pod pod, KvorumMember member, List<Pod> pods, Supplier<Optional<PersistentVolume>> volume) {
     pod.getMetadata().getAnnotations().put(ClusterKeys.MOVABLE.name(), "true");
     boolean zoned = nodes.stream().allMatch(node -> label(node, Spread.ZONE) != null);
@@ -82,7 +82,7 @@ record PodPlacement(KvorumCluster cluster, List<KvorumMember> members, List<Node
   }
 
   /** Returns the pod with an affinity to the destination, or nothing if its member stays. */
-  Optional<Pod> steered(Pod pod) {
+  public Optional<Pod> steered(Pod pod) {
     return action(pod).flatMap(MoveState::destination).map(to -> steered(pod, to));
   }
 
@@ -108,7 +108,7 @@ record PodPlacement(KvorumCluster cluster, List<KvorumMember> members, List<Node
   }
 
   /** Whether the pod's member is being added. */
-  boolean joins(Pod pod) {
+  public boolean joins(Pod pod) {
     return action(pod).filter(action -> action.type() == CurrentAction.Type.ADD_MEMBER).isPresent();
   }
 

@@ -13,11 +13,11 @@ import java.util.stream.Collectors;
  * need them. A pod that cannot pull its image does. An annotation records what the operator asked
  * for, because admission plugins change both fields.
  */
-final class PullSettings {
+public final class PullSettings {
   private PullSettings() {}
 
   /** Annotates a pod that is about to be created. */
-  static void record(Pod pod, KvorumCluster cluster, Defaults defaults) {
+  public static void record(Pod pod, KvorumCluster cluster, Defaults defaults) {
     pod.getMetadata()
         .getAnnotations()
         .put(ClusterKeys.PULL_SETTINGS.name(), wanted(cluster, defaults));
@@ -26,7 +26,7 @@ final class PullSettings {
   /**
    * Returns the pod without its template hash if it fails to pull with settings that have changed.
    */
-  static Pod outdatedIfCorrected(Pod pod, KvorumCluster cluster, Defaults defaults) {
+  public static Pod outdatedIfCorrected(Pod pod, KvorumCluster cluster, Defaults defaults) {
     return Surroundings.imageFault(pod)
             && !ClusterKeys.PULL_SETTINGS.text(pod).equals(wanted(cluster, defaults))
         ? pod.edit()

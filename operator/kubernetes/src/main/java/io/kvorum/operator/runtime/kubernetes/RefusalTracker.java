@@ -24,7 +24,7 @@ import java.util.function.Supplier;
  * LimitRange, an admission webhook or a name conflict. An entry is kept until the write succeeds,
  * may no longer be wanted, or has not been attempted for a while. Not thread-safe.
  */
-final class RefusalTracker {
+public final class RefusalTracker {
   private static final int UNPROCESSABLE = 422;
 
   /** Retrying does not help with these status codes until a user changes something. */
@@ -48,7 +48,7 @@ final class RefusalTracker {
 
   private record Entry(Refusal refusal, Instant at) {}
 
-  RefusalTracker(Clock clock) {
+  public RefusalTracker(Clock clock) {
     this.clock = clock;
   }
 
@@ -87,7 +87,7 @@ final class RefusalTracker {
   }
 
   /** Records a refusal for the status. */
-  RefusedException note(Refusal refusal) {
+  public RefusedException note(Refusal refusal) {
     byObject.put(refusal.object(), new Entry(refusal, clock.instant()));
     return new RefusedException(refusal);
   }
@@ -96,7 +96,7 @@ final class RefusalTracker {
    * Forgets all refusals when the spec has changed, or when the procedure has left its member. The
    * refused write may not be wanted any more, and one that is wanted is soon refused again.
    */
-  void observe(KvorumCluster cluster) {
+  public void observe(KvorumCluster cluster) {
     long seen = Objects.requireNonNullElse(cluster.getMetadata().getGeneration(), 0L);
     CurrentAction action = cluster.known().currentAction();
     String member = action == null ? "" : action.member();
@@ -108,12 +108,12 @@ final class RefusalTracker {
   }
 
   /** Returns the current refusals, sorted by object. */
-  List<Refusal> present() {
+  public List<Refusal> present() {
     byObject.values().removeIf(entry -> entry.at().plus(RETENTION).isBefore(clock.instant()));
     return byObject.values().stream().map(Entry::refusal).toList();
   }
 
-  static String name(HasMetadata object) {
+  public static String name(HasMetadata object) {
     return object.getKind() + " " + object.getMetadata().getName();
   }
 
@@ -128,12 +128,12 @@ final class RefusalTracker {
   }
 
   /** Replaces the numbers in a message, such as quota usage, so that repeats compare as equal. */
-  static String pattern(String message) {
+  public static String pattern(String message) {
     return message.replaceAll("[0-9]+", "0");
   }
 
   /** Returns the API server's message, sanitized and truncated. */
-  static String message(KubernetesClientException e) {
+  public static String message(KubernetesClientException e) {
     String text =
         e.getStatus() == null || e.getStatus().getMessage() == null
             ? String.valueOf(e.getMessage())

@@ -3,12 +3,10 @@ package io.kvorum.operator.runtime.kubernetes;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumMember;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.MemberPod;
 import io.kvorum.operator.desired.TemplateHash;
-import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime.Installation;
-import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime.RolloutLimitException;
-import io.kvorum.operator.runtime.kubernetes.KubernetesRuntime.Target;
 import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.List;
 import java.util.Map;
@@ -20,21 +18,21 @@ import java.util.stream.Collectors;
  * with {@link StagedImageRollout}, and takes a permit from the {@link RolloutLimiter}. Not
  * thread-safe.
  */
-final class RolloutCoordinator {
+public final class RolloutCoordinator {
   private final Installation installation;
-  private final Target target;
+  private final ClusterRef target;
   private final Writes writes;
   private StagedImageRollout.Choice choice;
   private int otherRollouts;
 
-  RolloutCoordinator(Installation installation, Target target, Writes writes) {
+  public RolloutCoordinator(Installation installation, ClusterRef target, Writes writes) {
     this.installation = installation;
     this.target = target;
     this.writes = writes;
   }
 
   /** Chooses the image and counts the other rolling updates, at the start of a reconcile. */
-  void observe(KvorumCluster cluster, List<KvorumMember> members, List<Pod> pods) {
+  public void observe(KvorumCluster cluster, List<KvorumMember> members, List<Pod> pods) {
     Defaults defaults = installation.defaults();
     Caches caches = installation.caches();
     choice =
@@ -55,25 +53,25 @@ final class RolloutCoordinator {
   }
 
   /** Returns the defaults with which pods are created in this reconcile. */
-  Defaults defaults() {
+  public Defaults defaults() {
     return choice == null ? installation.defaults() : choice.defaults();
   }
 
   /** Returns why the members keep their previous image, or the empty string. */
-  String waitReason() {
+  public String waitReason() {
     return choice.waitReason();
   }
 
-  String templateHash(KvorumCluster cluster, Pod pod) {
+  public String templateHash(KvorumCluster cluster, Pod pod) {
     return TemplateHash.normalized(ClusterKeys.TEMPLATE_HASH.text(pod), cluster, defaults());
   }
 
-  int otherRollouts() {
+  public int otherRollouts() {
     return otherRollouts;
   }
 
   /** Pods of earlier releases do not record their image, but the template hash implies it. */
-  void rememberImages(KvorumCluster cluster, List<Pod> pods) {
+  public void rememberImages(KvorumCluster cluster, List<Pod> pods) {
     String template = TemplateHash.of(cluster, defaults());
     pods.stream()
         .filter(
@@ -91,7 +89,7 @@ final class RolloutCoordinator {
    *
    * @throws RolloutLimitException if the new status begins a rolling update and no permit is left
    */
-  void updatePermit(KvorumCluster cluster, KvorumCluster changed) {
+  public void updatePermit(KvorumCluster cluster, KvorumCluster changed) {
     String uid = changed.getMetadata().getUid();
     RolloutLimiter limiter = installation.rollouts();
     if (!StagedImageRollout.isRolling(changed)) {
@@ -109,5 +107,19 @@ final class RolloutCoordinator {
         .filter(StagedImageRollout::isRolling)
         .map(one -> one.getMetadata().getUid())
         .collect(Collectors.toSet());
+  }
+
+  /**
+   * Other clusters took the last places while this one decided to be rolled: no member was touched,
+   * and the next pass sees them.
+   */
+  public static final class RolloutLimitException extends RuntimeException {
+    RolloutLimitException(ClusterRef target) {
+      super(
+          target.namespace()
+              + "/"
+              + target.name()
+              + " waits until other clusters have been updated");
+    }
   }
 }

@@ -1,6 +1,6 @@
 package io.kvorum.operator.runtime.kubernetes;
 
-import io.kvorum.operator.plan.Rollout;
+import io.kvorum.operator.desired.Defaults;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -13,7 +13,7 @@ import java.util.Set;
  * concurrently and the informers lag, so one change could start all of them at once. Each cluster
  * therefore acquires a permit before it acts, and plans again if it gets none.
  */
-final class RolloutLimiter {
+public final class RolloutLimiter {
   /** This exceeds both the informers' lag and the interval between reconciles. */
   static final Duration PERMIT_TTL = Duration.ofMinutes(2);
 
@@ -24,7 +24,7 @@ final class RolloutLimiter {
    *
    * @param rolling the UIDs of the clusters that the informers show in a rolling update
    */
-  synchronized int countOthers(String uid, Set<String> rolling, Instant now) {
+  public synchronized int countOthers(String uid, Set<String> rolling, Instant now) {
     permits.values().removeIf(until -> !until.isAfter(now));
     Set<String> others = new HashSet<>(rolling);
     others.addAll(permits.keySet());
@@ -39,20 +39,20 @@ final class RolloutLimiter {
    *     limit knowingly always gets its permit
    * @return false if other clusters have taken the last permits since
    */
-  synchronized boolean tryAcquire(String uid, int seen, Set<String> rolling, Instant now) {
-    if (seen < Rollout.CLUSTERS_AT_ONCE
-        && countOthers(uid, rolling, now) >= Rollout.CLUSTERS_AT_ONCE) {
+  public synchronized boolean tryAcquire(String uid, int seen, Set<String> rolling, Instant now) {
+    if (seen < Defaults.CLUSTERS_AT_ONCE
+        && countOthers(uid, rolling, now) >= Defaults.CLUSTERS_AT_ONCE) {
       return false;
     }
     renew(uid, now);
     return true;
   }
 
-  synchronized void renew(String uid, Instant now) {
+  public synchronized void renew(String uid, Instant now) {
     permits.put(uid, now.plus(PERMIT_TTL));
   }
 
-  synchronized void release(String uid) {
+  public synchronized void release(String uid) {
     permits.remove(uid);
   }
 }

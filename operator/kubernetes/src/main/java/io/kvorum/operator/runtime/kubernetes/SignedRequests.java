@@ -32,7 +32,7 @@ import javax.crypto.spec.SecretKeySpec;
  * was created. The key is in a Secret in the operator's namespace, so that all replicas share it.
  */
 public final class SignedRequests {
-  static final String SECRET = "kvorum-operator-request-key";
+  public static final String SECRET = "kvorum-operator-request-key";
 
   /** A copy of a signed operation that is created later than this names nobody. */
   private static final Duration VALIDITY = Duration.ofSeconds(30);
@@ -42,10 +42,10 @@ public final class SignedRequests {
   private static final String ALGORITHM = "HmacSHA256";
   private static final Logger LOG = Logger.getLogger(SignedRequests.class.getName());
 
-  private final KubernetesRuntime.Installation installation;
+  private final Installation installation;
   private final KubernetesClient client;
 
-  public SignedRequests(KubernetesRuntime.Installation installation) {
+  public SignedRequests(Installation installation) {
     this.installation = installation;
     this.client = installation.client();
   }
@@ -67,7 +67,7 @@ public final class SignedRequests {
   }
 
   /** Returns who has requested the operation, or an empty name if nothing proves that. */
-  String requester(KvorumOperation operation) {
+  public String requester(KvorumOperation operation) {
     String found = ClusterKeys.REQUEST_SIGNATURE.text(operation);
     String time = found.split(" ", 2)[0];
     boolean proven =

@@ -10,7 +10,6 @@ import io.kvorum.operator.crd.UpdateSpec;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.MemberPod;
 import io.kvorum.operator.desired.TemplateHash;
-import io.kvorum.operator.plan.Rollout;
 import io.kvorum.operator.plan.Schedules;
 import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.time.Instant;
@@ -33,7 +32,7 @@ import java.util.stream.Collectors;
  * @param clusters all clusters that the operator manages
  * @param pods the member pods, by {@code NAMESPACE/CLUSTER}
  */
-record StagedImageRollout(
+public record StagedImageRollout(
     Defaults configured, List<KvorumCluster> clusters, Map<String, List<Pod>> pods, Instant now) {
   private static final Comparator<KvorumCluster> BY_NAME =
       Comparator.comparing(StagedImageRollout::name);
@@ -126,7 +125,7 @@ record StagedImageRollout(
         .anyMatch(pod -> image(pod).equals(image) && Surroundings.ready(pod))) {
       List<KvorumCluster> first =
           others.stream().filter(other -> isRolling(other) || before.test(other)).toList();
-      return first.size() < Rollout.CLUSTERS_AT_ONCE
+      return first.size() < Defaults.CLUSTERS_AT_ONCE
           ? ""
           : first.size()
               + " other clusters are updated first, "
@@ -192,7 +191,7 @@ record StagedImageRollout(
   }
 
   /** Returns the image that the operator asked for; pods of earlier releases do not record it. */
-  static String image(Pod pod) {
+  public static String image(Pod pod) {
     String requested = ClusterKeys.IMAGE.text(pod);
     if (!requested.isEmpty()) {
       return requested;

@@ -25,11 +25,11 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Compares the members' PVCs with the storage class that the specification names. */
-final class StorageClasses {
+public final class StorageClasses {
   private final KubernetesClient client;
   private final Writes writes;
 
-  StorageClasses(KubernetesClient client, Writes writes) {
+  public StorageClasses(KubernetesClient client, Writes writes) {
     this.client = client;
     this.writes = writes;
   }
@@ -38,7 +38,7 @@ final class StorageClasses {
    * Whether the PVC must be replaced. One that was asked for with the wanted class stays, whatever
    * an admission policy or a restore made of it: its replacement would get the same.
    */
-  static boolean differs(KvorumCluster cluster, PersistentVolumeClaim claim) {
+  public static boolean differs(KvorumCluster cluster, PersistentVolumeClaim claim) {
     String wanted = cluster.getSpec().storage().storageClassName();
     return wanted != null
         && !wanted.equals(Objects.requireNonNullElse(claim.getSpec().getStorageClassName(), ""))
@@ -51,7 +51,7 @@ final class StorageClasses {
   }
 
   /** Annotates the PVCs of earlier releases, under which the class could not change. */
-  void remember(
+  public void remember(
       KvorumCluster cluster, List<KvorumMember> members, List<PersistentVolumeClaim> claims) {
     String wanted = Objects.requireNonNullElse(cluster.getSpec().storage().storageClassName(), "");
     members.stream()
@@ -61,7 +61,7 @@ final class StorageClasses {
   }
 
   /** Whether a volume of the wanted class is needed, and there is no such StorageClass. */
-  boolean missing(
+  public boolean missing(
       KvorumCluster cluster, List<KvorumMember> members, List<PersistentVolumeClaim> claims) {
     String wanted = cluster.getSpec().storage().storageClassName();
     boolean needed =
@@ -76,7 +76,7 @@ final class StorageClasses {
   }
 
   /** A PVC with a VolumeAttributesClass that does not exist would never get a volume. */
-  static boolean lacksAttributesClass(KubernetesClient client, KvorumCluster cluster) {
+  public static boolean lacksAttributesClass(KubernetesClient client, KvorumCluster cluster) {
     String wanted = cluster.getSpec().storage().volumeAttributesClassName();
     return isMissing(client, VolumeAttributesClass.class, wanted);
   }
@@ -104,7 +104,7 @@ final class StorageClasses {
    * that it replaces. Otherwise the scheduler could put it beside a member that stays, and a volume
    * would tie it to that node or zone for good.
    */
-  static Pod ignoringReplacedMember(
+  public static Pod ignoringReplacedMember(
       Pod pod,
       KvorumCluster cluster,
       KvorumMember starting,
@@ -127,7 +127,7 @@ final class StorageClasses {
   }
 
   /** Returns the pod with spread constraints that do not count this member. */
-  static Pod ignoring(Pod pod, String member) {
+  public static Pod ignoring(Pod pod, String member) {
     LabelSelectorRequirement others =
         new LabelSelectorRequirement(ClusterKeys.MEMBER.name(), "NotIn", List.of(member));
     Pod placed = new PodBuilder(pod).build();
@@ -147,7 +147,7 @@ final class StorageClasses {
         && (member.getStatus().role() == Role.VOTER || member.getStatus().role() == Role.LEADER);
   }
 
-  static Stream<PersistentVolumeClaim> claimOf(
+  public static Stream<PersistentVolumeClaim> claimOf(
       KvorumMember member, List<PersistentVolumeClaim> claims) {
     return claims.stream()
         .filter(claim -> claim.getMetadata().getName().equals(member.getSpec().volumeClaimName()));

@@ -9,9 +9,9 @@ import io.kvorum.operator.store.StoreAccess;
  * Reads a cluster's client credentials from its Secrets, without caching or writing. Thread-safe.
  */
 public final class StoreAccessReader {
-  private final KubernetesRuntime.Installation installation;
+  private final Installation installation;
 
-  public StoreAccessReader(KubernetesRuntime.Installation installation) {
+  public StoreAccessReader(Installation installation) {
     this.installation = installation;
   }
 

@@ -38,14 +38,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** From Kubernetes' objects to what the planner knows. Pure. */
-final class Surroundings {
+public final class Surroundings {
   private static final String ZONE = "topology.kubernetes.io/zone";
 
   /** Taints that Kubernetes itself sets on a node that does not answer; every pod tolerates them for some minutes. */
   private static final Set<String> UNREACHABLE = Set.of("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable");
 
   /** Autoscalers set these before they drain a node, and need not cordon it. */
-  static final Set<String> DRAINED = Set.of("ToBeDeletedByClusterAutoscaler", "karpenter.sh/disrupted");
+  public static final Set<String> DRAINED = Set.of("ToBeDeletedByClusterAutoscaler", "karpenter.sh/disrupted");
 
   /** Phases that no pod ever leaves. */
   private static final Set<String> ENDED = Set.of("Failed", "Succeeded");
@@ -58,11 +58,11 @@ final class Surroundings {
 
   private Surroundings() {}
 
-  static PodState pod(Pod pod) {
+  public static PodState pod(Pod pod) {
     return pod(pod, ClusterKeys.TEMPLATE_HASH.text(pod));
   }
 
-  static PodState pod(Pod pod, String templateHash) {
+  public static PodState pod(Pod pod, String templateHash) {
     ContainerStatus container =
         pod.getStatus() == null
             ? null
@@ -123,12 +123,12 @@ final class Surroundings {
   }
 
   /** It serves, and stays. */
-  static boolean ready(Pod pod) {
+  public static boolean ready(Pod pod) {
     return holds(pod, "Ready") && pod.getMetadata().getDeletionTimestamp() == null;
   }
 
   /** Its image cannot be had. */
-  static boolean imageFault(Pod pod) {
+  public static boolean imageFault(Pod pod) {
     return pod.getStatus() != null
         && pod.getStatus().getContainerStatuses().stream()
             .anyMatch(one -> one.getState() != null && one.getState().getWaiting() != null
@@ -139,7 +139,7 @@ final class Surroundings {
     return pod.getStatus() != null && pod.getStatus().getPhase() != null && ENDED.contains(pod.getStatus().getPhase());
   }
 
-  static String annotation(HasMetadata object, String name) {
+  public static String annotation(HasMetadata object, String name) {
     Map<String, String> annotations = object.getMetadata().getAnnotations();
     return annotations == null ? "" : annotations.getOrDefault(name, "");
   }
@@ -155,13 +155,13 @@ final class Surroundings {
    * @param word for programs
    * @param message of whoever keeps it from running: the scheduler, the kubelet, or what the process itself said last; empty for none
    */
-  record Waiting(String word, String message) {
-    String text() {
+  public record Waiting(String word, String message) {
+    public String text() {
       return message.isEmpty() ? word : word + ": " + message;
     }
   }
 
-  static Waiting waiting(Pod pod, ContainerStatus container) {
+  public static Waiting waiting(Pod pod, ContainerStatus container) {
     // Only the pod that fills a volume has this policy.
     boolean exited = container != null && container.getState() != null && container.getState().getTerminated() != null;
     if (exited && Objects.equals(container.getState().getTerminated().getExitCode(), 0) && "OnFailure".equals(pod.getSpec().getRestartPolicy())) {
@@ -229,7 +229,7 @@ final class Surroundings {
   }
 
   /** With the labels that a member's claim has to have; one that was kept of a removed member stays that. */
-  static PersistentVolumeClaim labelled(PersistentVolumeClaim claim, KvorumMember member) {
+  public static PersistentVolumeClaim labelled(PersistentVolumeClaim claim, KvorumMember member) {
     return new PersistentVolumeClaimBuilder(claim)
         .editMetadata()
         .addToLabels(Names.labels(member.getSpec().clusterName(), member.getSpec().memberName()))
@@ -242,7 +242,7 @@ final class Surroundings {
    * @param problem why it does not grow
    * @param now a file system that grows counts as one that waits for a restart only when that has lasted
    */
-  static ClaimState claim(PersistentVolumeClaim claim, List<PersistentVolumeClaim> all, Optional<ResizeProblem> problem, boolean otherStorageClass, Instant now) {
+  public static ClaimState claim(PersistentVolumeClaim claim, List<PersistentVolumeClaim> all, Optional<ResizeProblem> problem, boolean otherStorageClass, Instant now) {
     String phase = claim.getStatus() == null || claim.getStatus().getPhase() == null ? "Pending" : claim.getStatus().getPhase();
     boolean resize =
         claim.getStatus() != null
@@ -272,7 +272,7 @@ final class Surroundings {
     return since == null || !now.isBefore(Instant.parse(since).plus(FILE_SYSTEM));
   }
 
-  static long storage(Map<String, Quantity> amounts) {
+  public static long storage(Map<String, Quantity> amounts) {
     return amounts == null || !amounts.containsKey("storage") ? 0 : amounts.get("storage").getNumericalAmount().longValue();
   }
 
@@ -281,7 +281,7 @@ final class Surroundings {
    *
    * @param tolerations of the members' pods
    */
-  static List<NodeState> nodes(List<Node> nodes, List<PodState> pods, List<Toleration> tolerations) {
+  public static List<NodeState> nodes(List<Node> nodes, List<PodState> pods, List<Toleration> tolerations) {
     List<NodeState> states = new ArrayList<>();
     Set<String> missing = pods.stream().map(PodState::node).filter(name -> !name.isEmpty()).collect(Collectors.toCollection(HashSet::new));
     nodes.stream().filter(node -> missing.remove(node.getMetadata().getName())).forEach(node -> states.add(node(node, tolerations)));
@@ -289,7 +289,7 @@ final class Surroundings {
     return states;
   }
 
-  static NodeState node(Node node, List<Toleration> tolerations) {
+  public static NodeState node(Node node, List<Toleration> tolerations) {
     Map<String, String> labels = node.getMetadata().getLabels() == null ? Map.of() : node.getMetadata().getLabels();
     boolean ready =
         node.getStatus() != null
@@ -309,7 +309,7 @@ final class Surroundings {
         noExecute);
   }
 
-  static boolean tolerates(Toleration toleration, Taint taint) {
+  public static boolean tolerates(Toleration toleration, Taint taint) {
     boolean effect = toleration.getEffect() == null || toleration.getEffect().isEmpty() || toleration.getEffect().equals(taint.getEffect());
     boolean anyKey = toleration.getKey() == null || toleration.getKey().isEmpty();
     boolean exists = "Exists".equals(toleration.getOperator());

@@ -30,7 +30,7 @@ public final class UserObjects {
   private final KubernetesClient client;
   private final EventPublisher events;
 
-  public UserObjects(KubernetesRuntime.Installation installation) {
+  public UserObjects(Installation installation) {
     this.client = installation.client();
     this.events = new EventPublisher(client, installation.clock(), installation.instance());
   }

@@ -45,7 +45,7 @@ final class UserRuntime {
   /** KvorumUsers whose users are changed in one pass. The next pass follows at once. */
   private static final int CHANGED_MAX = 32;
 
-  private final KubernetesRuntime.Installation installation;
+  private final Installation installation;
   private final UserCaches caches;
   private final Set<String> watched;
   private final StoreUsers store;
@@ -62,7 +62,7 @@ final class UserRuntime {
   record Outcome(boolean again, boolean more) {}
 
   UserRuntime(
-      KubernetesRuntime.Installation installation,
+      Installation installation,
       UserCaches caches,
       Set<String> watched,
       StoreUsers store,

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 
 /** Finds deleted PVs, and deleted PVCs of users. It polls those that no informer has. */
-final class VolumeDeletions {
+public final class VolumeDeletions {
   private static final Duration POLL = Duration.ofSeconds(30);
 
   private record Reading(Instant at, boolean deleting) {}
@@ -24,14 +24,14 @@ final class VolumeDeletions {
   /** By the name of the PV or PVC. An entry is dropped when it is older than {@link #POLL}. */
   private final Map<String, Reading> readings = new HashMap<>();
 
-  VolumeDeletions(KubernetesClient client, Caches caches, Clock clock) {
+  public VolumeDeletions(KubernetesClient client, Caches caches, Clock clock) {
     this.caches = caches;
     this.client = client;
     this.clock = clock;
   }
 
   /** Whether the PV of this PVC was being deleted when it was last read. */
-  boolean isDeleting(PersistentVolumeClaim claim) {
+  public boolean isDeleting(PersistentVolumeClaim claim) {
     String name = volumeOf(claim);
     // A PV that was just read may be newer than the cached one, and a deletion is never undone.
     return !name.isEmpty()
@@ -42,7 +42,7 @@ final class VolumeDeletions {
   }
 
   /** Whether this PVC was gone or being deleted when it was last read. */
-  boolean isLost(String namespace, String name) {
+  public boolean isLost(String namespace, String name) {
     return poll(
         namespace + "/" + name,
         () -> {
@@ -58,7 +58,7 @@ final class VolumeDeletions {
   }
 
   /** Reads the PV of this PVC from the API server. */
-  void refresh(PersistentVolumeClaim claim) {
+  public void refresh(PersistentVolumeClaim claim) {
     String name = volumeOf(claim);
     readings.put(name, new Reading(clock.instant(), !name.isEmpty() && read(name)));
   }

@@ -2,7 +2,7 @@ package io.kvorum.operator.runtime.kubernetes;
 
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Secret;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.workload.Workload;
 import java.util.List;
 import java.util.Optional;

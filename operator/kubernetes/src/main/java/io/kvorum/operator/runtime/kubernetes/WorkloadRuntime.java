@@ -14,12 +14,12 @@ import io.kvorum.operator.certificates.Leaf;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.StandbyStatus;
 import io.kvorum.operator.crd.TlsSpec;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.PodConfig;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.inject.AgentRepair;
-import io.kvorum.operator.inject.Injection;
 import io.kvorum.operator.observe.CredentialsReport;
 import io.kvorum.operator.runtime.CertificateKeeper;
 import io.kvorum.operator.runtime.StoreUsers;
@@ -34,12 +34,12 @@ import io.kvorum.operator.store.StoreAdmin.StoreException;
 import io.kvorum.operator.store.UserAdmin;
 import io.kvorum.operator.users.ClusterFacts;
 import io.kvorum.operator.users.InheritedUsers;
+import io.kvorum.operator.workload.AgentContainer;
 import io.kvorum.operator.workload.AgentSecret;
 import io.kvorum.operator.workload.AgentSecret.Content;
 import io.kvorum.operator.workload.AuthChange;
 import io.kvorum.operator.workload.CredentialChoice;
 import io.kvorum.operator.workload.Declaration;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.kvorum.operator.workload.ServedTemplates;
 import io.kvorum.operator.workload.Users;
 import io.kvorum.operator.workload.Verdict;
@@ -76,7 +76,7 @@ public final class WorkloadRuntime implements AutoCloseable {
   private static final Duration PLAN_AGAIN = Duration.ofMinutes(10);
   private static final Set<String> ENDED = Set.of("Succeeded", "Failed");
 
-  private final KubernetesRuntime.Installation installation;
+  private final Installation installation;
   private final WorkloadCaches caches;
   private final Set<String> watched;
   private final ClusterRef ref;
@@ -122,13 +122,13 @@ public final class WorkloadRuntime implements AutoCloseable {
    * @param userCaches empty where the API server does not serve KvorumUsers
    * @param watched namespaces that are looked after, empty for all
    */
-  public WorkloadRuntime(KubernetesRuntime.Installation installation, WorkloadCaches caches, Optional<? extends UserCaches> userCaches, Set<String> watched, ClusterRef ref) {
+  public WorkloadRuntime(Installation installation, WorkloadCaches caches, Optional<? extends UserCaches> userCaches, Set<String> watched, ClusterRef ref) {
     this(installation, caches, userCaches, watched, ref, GrpcUserAdmin::new);
   }
 
   /** With another way to the store's users. */
   WorkloadRuntime(
-      KubernetesRuntime.Installation installation, WorkloadCaches caches, Optional<? extends UserCaches> userCaches, Set<String> watched, ClusterRef ref,
+      Installation installation, WorkloadCaches caches, Optional<? extends UserCaches> userCaches, Set<String> watched, ClusterRef ref,
       Function<GrpcStoreAdmin, UserAdmin> admin) {
     this.installation = installation;
     this.caches = caches;
@@ -319,7 +319,7 @@ public final class WorkloadRuntime implements AutoCloseable {
     for (Pod pod : caches.agentPods(ref)) {
       seen(pod).ifPresent(seen -> {
         pods.add(seen);
-        if (!seen.ended() && Injection.present(pod)) {
+        if (!seen.ended() && AgentContainer.isIn(pod)) {
           injected.computeIfAbsent(seen.workload(), _ -> new ArrayList<>()).add(pod);
         }
       });
@@ -372,7 +372,7 @@ public final class WorkloadRuntime implements AutoCloseable {
     if ((!needsCertificates() && now.certificate().isEmpty()) || !certificates.issuesForClients(cluster)) {
       return now.certificate();
     }
-    boolean byPassword = AgentSecret.needsPassword(cluster.getSpec()) && injected.getOrDefault(workload, List.of()).stream().noneMatch(Injection::hasAgentWithoutPassword);
+    boolean byPassword = AgentSecret.needsPassword(cluster.getSpec()) && injected.getOrDefault(workload, List.of()).stream().noneMatch(AgentContainer::lacksPassword);
     return Optional.of(certificates.clientCertificate(cluster, now.certificate().orElse(new KeyPairPem("", "")), AgentSecret.leaf(workload, byPassword)));
   }
 

@@ -10,16 +10,20 @@ import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.runtime.RefusedException;
 import java.net.HttpURLConnection;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 
 /** Small writes that are done already when they are repeated. */
-final class Writes {
+public final class Writes {
   private final KubernetesClient client;
   private final RefusalTracker refusals;
 
-  Writes(KubernetesClient client, RefusalTracker refusals) {
+  /** The pause before a reconcile that has lost a race runs again. */
+  public static final Duration AFTER_CONFLICT = Duration.ofMillis(500);
+
+  public Writes(KubernetesClient client, RefusalTracker refusals) {
     this.client = client;
     this.refusals = refusals;
   }
@@ -29,7 +33,7 @@ final class Writes {
    *
    * @throws RefusedException when that is not ours, or the API server does not take the object; noted already
    */
-  <T extends HasMetadata> void create(T object) {
+  public <T extends HasMetadata> void create(T object) {
     if (!made(object)) {
       HasMetadata found = client.resource(object).get();
       if (found != null && Ownership.of(found, object) != Ownership.Owner.OURS) {
@@ -39,7 +43,7 @@ final class Writes {
   }
 
   /** Makes it, unless there is one of that name, whoever made it. */
-  <T extends HasMetadata> void createOnce(T object) {
+  public <T extends HasMetadata> void createOnce(T object) {
     made(object);
   }
 
@@ -56,7 +60,7 @@ final class Writes {
   }
 
   /** Deletes the pod with this uid and no other of its name. */
-  void deletePod(String namespace, String name, String uid) {
+  public void deletePod(String namespace, String name, String uid) {
     noting(new PodBuilder().withNewMetadata().withName(name).endMetadata().build(), () -> deleteByUid(namespace, name, uid));
   }
 
@@ -73,17 +77,17 @@ final class Writes {
   }
 
   /** Whether writing this status would change the stored one. Records would differ too often: an empty text comes back from the API server as null. */
-  static boolean changes(Object status, Object stored) {
+  public static boolean changes(Object status, Object stored) {
     return stored == null || !Serialization.asJson(status).equals(Serialization.asJson(stored));
   }
 
   /** Deletes this very object, in the version that was read. */
-  static void deleteThis(KubernetesClient client, HasMetadata object) {
+  public static void deleteThis(KubernetesClient client, HasMetadata object) {
     client.resource(object).lockResourceVersion(object.getMetadata().getResourceVersion()).delete();
   }
 
   /** As above; false when it has changed since, or is another one by now. */
-  static boolean deleted(KubernetesClient client, HasMetadata object) {
+  public static boolean deleted(KubernetesClient client, HasMetadata object) {
     try {
       deleteThis(client, object);
       return true;
@@ -96,17 +100,17 @@ final class Writes {
   }
 
   /** Merges fields into an object; one that is gone stays gone. */
-  void merge(HasMetadata object, Map<String, Object> fields) {
+  public void merge(HasMetadata object, Map<String, Object> fields) {
     noting(object, () -> patch(object, fields));
   }
 
   /** As {@link #merge}, but the items of a list are merged by their keys. That works only for built-in kinds. */
-  void mergeByKeys(HasMetadata object, Map<String, Object> fields) {
+  public void mergeByKeys(HasMetadata object, Map<String, Object> fields) {
     noting(object, () -> patch(object, PatchType.STRATEGIC_MERGE, fields));
   }
 
   /** As {@link #merge}, for a caller that reports a refusal itself. */
-  void patch(HasMetadata object, Map<String, Object> fields) {
+  public void patch(HasMetadata object, Map<String, Object> fields) {
     patch(object, PatchType.JSON_MERGE, fields);
   }
 
@@ -120,16 +124,16 @@ final class Writes {
     }
   }
 
-  void label(HasMetadata object, Map<String, String> labels) {
+  public void label(HasMetadata object, Map<String, String> labels) {
     mark(object, "labels", labels);
   }
 
-  void annotate(HasMetadata object, Map<String, String> annotations) {
+  public void annotate(HasMetadata object, Map<String, String> annotations) {
     mark(object, "annotations", annotations);
   }
 
   /** Takes a label off. */
-  void unlabel(HasMetadata object, String label) {
+  public void unlabel(HasMetadata object, String label) {
     mark(object, "labels", Collections.singletonMap(label, null));
   }
 
@@ -142,7 +146,7 @@ final class Writes {
    *
    * @throws RefusedException when the API server does not allow it; noted already
    */
-  void noting(HasMetadata object, Runnable write) {
+  public void noting(HasMetadata object, Runnable write) {
     refusals.writing(
         object, false,
         () -> {
@@ -152,8 +156,13 @@ final class Writes {
   }
 
   /** Takes a finalizer off. */
-  void release(HasMetadata object, String finalizer) {
+  public void release(HasMetadata object, String finalizer) {
     List<String> left = object.getMetadata().getFinalizers().stream().filter(one -> !one.equals(finalizer)).toList();
     merge(object, Map.of("metadata", Map.of("finalizers", left, "resourceVersion", object.getMetadata().getResourceVersion())));
+  }
+
+  /** A race that the next pass finds decided. */
+  public static boolean lost(KubernetesClientException e) {
+    return e.getCode() == HttpURLConnection.HTTP_CONFLICT || e.getCode() == HttpURLConnection.HTTP_NOT_FOUND;
   }
 }

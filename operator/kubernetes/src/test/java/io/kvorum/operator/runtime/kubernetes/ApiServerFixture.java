@@ -20,6 +20,7 @@ import io.kvorum.operator.crd.KvorumMember;
 import io.kvorum.operator.crd.KvorumMemberSpec.JoinMode;
 import io.kvorum.operator.crd.KvorumMemberStatus;
 import io.kvorum.operator.crd.StartMode;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.observe.StoreState;
@@ -45,14 +46,14 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 
 /** A cluster "kv" in a namespace of its own, which admits restricted pods only, on the API server of KUBECONFIG. */
-abstract class ApiServerFixture {
-  static final String MEMBER = "kv-0";
+public abstract class ApiServerFixture {
+  public static final String MEMBER = "kv-0";
   private static final Duration DEADLINE = Duration.ofSeconds(90);
 
-  static KubernetesClient client;
+  public static KubernetesClient client;
 
-  String namespace;
-  KubernetesRuntime runtime;
+  public String namespace;
+  public KubernetesRuntime runtime;
 
   @BeforeAll
   static void definitions() throws Exception {
@@ -83,7 +84,7 @@ abstract class ApiServerFixture {
   }
 
   @BeforeEach
-  void cluster() {
+  public void cluster() {
     namespace = "it-" + UUID.randomUUID().toString().substring(0, 8);
     client
         .resource(
@@ -101,7 +102,7 @@ abstract class ApiServerFixture {
   }
 
   /** @param spec in YAML's flow style; version and storage are there without */
-  void apply(String spec) {
+  public void apply(String spec) {
     String storage = spec.contains("storage:") ? "" : "storage: {size: 1Gi}, ";
     client
         .resource(
@@ -114,75 +115,75 @@ abstract class ApiServerFixture {
   }
 
   /** One that remembers nothing. */
-  KubernetesRuntime runtime() {
+  public KubernetesRuntime runtime() {
     return runtime("kv", "kvorum/kvorum");
   }
 
   /** @param repository where the installation has the members' images */
-  KubernetesRuntime runtime(String cluster, String repository) {
+  public KubernetesRuntime runtime(String cluster, String repository) {
     return new KubernetesRuntime(
-        new KubernetesRuntime.Installation(
+        new Installation(
             client, new FreshCaches(client), new Defaults(repository, "cluster.local"), Clock.systemUTC(), new SecureRandom(), "it"),
-        new KubernetesRuntime.Target(namespace, cluster));
+        new ClusterRef(namespace, cluster));
   }
 
-  void overlap(String duration) {
+  public void overlap(String duration) {
     client.resources(KvorumCluster.class).inNamespace(namespace).withName("kv")
         .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"metadata\": {\"annotations\": {\"kvorum.io/ca-overlap\": \"" + duration + "\"}}}");
   }
 
-  void pass() {
+  public void pass() {
     runtime.applyBase(runtime.surroundings());
   }
 
-  void create(String member, int ordinal) {
+  public void create(String member, int ordinal) {
     runtime.surroundings();
     runtime.createMember(new Action.CreateMember(member, ordinal, JoinMode.SEED, "token"));
     runtime.surroundings();
   }
 
-  void start() {
+  public void start() {
     create(MEMBER, 0);
     runtime.startPod(new Action.StartPod(MEMBER, List.of(MEMBER + "=" + runtime.peerUrl(MEMBER)), "token", StartMode.NEW));
   }
 
-  void role(String name, String role) {
+  public void role(String name, String role) {
     runtime.surroundings();
     KvorumMember member = client.resources(KvorumMember.class).inNamespace(namespace).withName(name).get();
     member.setStatus(Serialization.unmarshal("memberID: ab12\nphase: Voting\nrole: " + role + "\n", KvorumMemberStatus.class));
     runtime.writeMember(member);
   }
 
-  Pod pod() {
+  public Pod pod() {
     return client.pods().inNamespace(namespace).withName(MEMBER).get();
   }
 
   /** As a kubelet does, whatever the scheduler has written meanwhile. */
-  static void report(Pod pod, PodStatus status) {
+  public static void report(Pod pod, PodStatus status) {
     pod.setStatus(status);
     pod.getMetadata().setResourceVersion(null);
     client.resource(pod).patchStatus();
   }
 
-  KvorumMember member() {
+  public KvorumMember member() {
     return client.resources(KvorumMember.class).inNamespace(namespace).withName(MEMBER).get();
   }
 
   /** Creates one, as somebody else than the operator. */
-  Secret emptySecret(String name) {
+  public Secret emptySecret(String name) {
     return client.resource(new SecretBuilder().withNewMetadata().withName(name).withNamespace(namespace).endMetadata().build()).create();
   }
 
-  String text(String secret, String key) {
+  public String text(String secret, String key) {
     return Secrets.value(client.secrets().inNamespace(namespace).withName(secret).get(), key);
   }
 
-  String fingerprint(String secret) {
+  public String fingerprint(String secret) {
     return Pem.fingerprint(Pem.certificates(text(secret, Secrets.CERTIFICATE)).getFirst());
   }
 
   /** What the planner is shown of a member that answers this. */
-  MemberAnswer recognised(String configHash, Set<String> fingerprints) {
+  public MemberAnswer recognised(String configHash, Set<String> fingerprints) {
     MemberAnswer answer =
         new MemberAnswer(MEMBER, Instant.now(), 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, false, true, "0.1.0", "3.6.0", configHash, fingerprints, List.of());
     runtime.surroundings();
@@ -190,7 +191,7 @@ abstract class ApiServerFixture {
   }
 
   /** Versions of all objects of the namespace that the operator writes. */
-  Map<String, String> versions() {
+  public Map<String, String> versions() {
     Map<String, String> versions = new HashMap<>();
     Stream.of(
             client.services().inNamespace(namespace).list().getItems(),
@@ -205,11 +206,11 @@ abstract class ApiServerFixture {
     return versions;
   }
 
-  static void await(BooleanSupplier condition) {
+  public static void await(BooleanSupplier condition) {
     await(condition, DEADLINE);
   }
 
-  static void await(BooleanSupplier condition, Duration limit) {
+  public static void await(BooleanSupplier condition, Duration limit) {
     Instant deadline = Instant.now().plus(limit);
     while (!condition.getAsBoolean()) {
       assertThat(Instant.now()).as("the deadline").isBefore(deadline);

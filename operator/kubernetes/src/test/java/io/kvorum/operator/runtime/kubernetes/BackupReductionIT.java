@@ -12,8 +12,7 @@ import io.fabric8.kubernetes.client.utils.Serialization;
 import io.javaoperatorsdk.operator.Operator;
 import io.kvorum.operator.BackupInformers;
 import io.kvorum.operator.BackupReconciler;
-import io.kvorum.operator.Informers;
-import io.kvorum.operator.ReducedObjects;
+import io.kvorum.operator.CachedBackups;
 import io.kvorum.operator.backup.DeltaIndex;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumBackup;
@@ -21,9 +20,10 @@ import io.kvorum.operator.crd.KvorumBackupSpec;
 import io.kvorum.operator.crd.KvorumBackupSpec.DeletionPolicy;
 import io.kvorum.operator.crd.KvorumBackupSpec.Type;
 import io.kvorum.operator.crd.KvorumBackupStatus;
+import io.kvorum.operator.desired.BackupJob;
 import io.kvorum.operator.desired.BackupJob.Kind;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.desired.Defaults;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.shared.keys.BackupKeys;
 import java.security.SecureRandom;
 import java.time.Clock;
@@ -92,9 +92,9 @@ final class BackupReductionIT extends ApiServerFixture {
     apply("auth: {enabled: true}, backup: {destination: {s3: {bucket: safe}}}");
     informing =
         new KubernetesClientBuilder()
-            .withKubernetesSerialization(ReducedObjects.ofReconciledObjects())
+            .withKubernetesSerialization(CachedBackups.serialization())
             .build();
-    cache = new Informers(informing).backupInformers();
+    cache = new BackupInformers();
     var backups = new BackupRuntime(installation(), cache);
     String previous = store(backups, FULL, "");
     for (int i = 1; i <= 8; i++) {
@@ -108,7 +108,7 @@ final class BackupReductionIT extends ApiServerFixture {
     await(() -> cache.backups(namespace).size() == 4);
   }
 
-  private KubernetesRuntime.Installation installation() {
+  private Installation installation() {
     var caches =
         new FreshCaches(client) {
           @Override
@@ -116,7 +116,7 @@ final class BackupReductionIT extends ApiServerFixture {
             return cache.backups(namespace);
           }
         };
-    return new KubernetesRuntime.Installation(
+    return new Installation(
         client,
         caches,
         new Defaults("kvorum/kvorum", "cluster.local"),
@@ -132,12 +132,7 @@ final class BackupReductionIT extends ApiServerFixture {
 
   private List<String> argumentsOfJob(String backup, Kind kind) {
     var job =
-        client
-            .batch()
-            .v1()
-            .jobs()
-            .inNamespace(namespace)
-            .withName(Names.backupJob(backup, kind, 1));
+        client.batch().v1().jobs().inNamespace(namespace).withName(BackupJob.name(backup, kind, 1));
     await(() -> job.get() != null);
     return job.get().getSpec().getTemplate().getSpec().getContainers().getFirst().getArgs();
   }
@@ -158,8 +153,7 @@ final class BackupReductionIT extends ApiServerFixture {
                 .formatted(delta(2)))
         .inNamespace(namespace)
         .create();
-    var copy =
-        new KubernetesRuntime(installation(), new KubernetesRuntime.Target(namespace, "copy"));
+    var copy = new KubernetesRuntime(installation(), new ClusterRef(namespace, "copy"));
     List<KvorumBackup> seen = copy.surroundings().backups().all();
     ids.forEach(
         (name, id) ->

@@ -29,7 +29,6 @@ import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.desired.BackupJob;
 import io.kvorum.operator.desired.BackupStorage;
 import io.kvorum.operator.desired.Defaults;
-import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.shared.keys.BackupKeys;
 import java.io.IOException;
 import java.net.HttpURLConnection;
@@ -47,7 +46,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Backups on a real API server whose Job controller runs, without nodes: the test plays the kubelet. */
-class BackupRuntimeIT extends ApiServerFixture {
+public class BackupRuntimeIT extends ApiServerFixture {
   private static final String BACKUP = "nightly";
   private static final String S3 =
       "destination: {s3: {bucket: safe, endpoint: 'https://s3', pathStyle: true, caSecretRef: ca, credentialsSecretRef: key}}\nencryptionKeySecretRef: backup-key\n";
@@ -58,7 +57,7 @@ class BackupRuntimeIT extends ApiServerFixture {
   void backup() {
     backups =
         new BackupRuntime(
-            new KubernetesRuntime.Installation(
+            new Installation(
                 client, new FreshCaches(client), new Defaults("kvorum/kvorum", "cluster.local"), Clock.systemUTC(), new SecureRandom(), "it"),
             new FreshBackups());
     KvorumBackup made = new KvorumBackup();
@@ -71,7 +70,7 @@ class BackupRuntimeIT extends ApiServerFixture {
     return client.resources(KvorumBackup.class).inNamespace(namespace).withName(BACKUP).get();
   }
 
-  static final class FreshBackups implements BackupCaches {
+  public static final class FreshBackups implements BackupCaches {
     @Override
     public List<KvorumBackup> backups(String namespace) {
       return client.resources(KvorumBackup.class).inNamespace(namespace).list().getItems();
@@ -90,7 +89,7 @@ class BackupRuntimeIT extends ApiServerFixture {
 
   private BackupAction.CreateJob job(BackupJob.Kind kind) {
     BackupStorage storage = BackupStorage.of(Serialization.unmarshal(S3, BackupSpec.class)).orElseThrow();
-    return new BackupAction.CreateJob(Names.backupJob(BACKUP, kind, 1), kind, "nightly-id", storage, KvorumBackupSpec.Type.FULL, MEMBER, 0, Duration.ofHours(1), false);
+    return new BackupAction.CreateJob(BackupJob.name(BACKUP, kind, 1), kind, "nightly-id", storage, KvorumBackupSpec.Type.FULL, MEMBER, 0, Duration.ofHours(1), false);
   }
 
   private Pod podOf(String job) {

@@ -19,10 +19,10 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationSpec;
 import io.kvorum.operator.crd.KvorumOperationSpecBuilder;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -124,7 +124,7 @@ class ConsoleRbacIT extends ApiServerFixture {
   void eventsOfTheClusterAreFoundAndOperationsNameWhoAsked() throws Exception {
     KubernetesClusterSource source =
         new KubernetesClusterSource(
-            new KubernetesRuntime.Installation(
+            new Installation(
                 client,
                 new FreshCaches(client),
                 new Defaults("kvorum/kvorum", "cluster.local"),

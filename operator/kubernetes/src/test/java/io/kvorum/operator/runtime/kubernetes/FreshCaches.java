@@ -17,10 +17,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Caches that are never old. */
-class FreshCaches implements Caches {
+public class FreshCaches implements Caches {
   private final KubernetesClient client;
 
-  FreshCaches(KubernetesClient client) {
+  public FreshCaches(KubernetesClient client) {
     this.client = client;
   }
 

@@ -15,6 +15,7 @@ import io.fabric8.kubernetes.client.http.Interceptor;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterStatus;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Secrets;
@@ -180,14 +181,14 @@ class IdleClusterIT extends ApiServerFixture {
   private ClusterEngine healthyCluster(KubernetesClient counted, Caches caches) {
     runtime =
         new KubernetesRuntime(
-            new KubernetesRuntime.Installation(
+            new Installation(
                 counted,
                 caches,
                 new Defaults("kvorum/kvorum", "cluster.local"),
                 clock,
                 new SecureRandom(),
                 "it"),
-            new KubernetesRuntime.Target(namespace, "kv"));
+            new ClusterRef(namespace, "kv"));
     ClusterEngine engine =
         new ClusterEngine(
             runtime,

@@ -36,9 +36,9 @@ import io.kvorum.operator.certificates.Issuer;
 import io.kvorum.operator.certificates.Leaf;
 import io.kvorum.operator.certificates.Pem;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.dns.ClusterDns;
-import io.kvorum.operator.inject.Injection;
 import io.kvorum.operator.inject.MeshInjector;
 import io.kvorum.operator.inject.Outcome.Operation;
 import io.kvorum.operator.shared.keys.UserKeys;
@@ -46,8 +46,8 @@ import io.kvorum.operator.webhook.Admission;
 import io.kvorum.operator.webhook.RefusalEvents;
 import io.kvorum.operator.webhook.ServingKeeper;
 import io.kvorum.operator.webhook.WebhookServer;
+import io.kvorum.operator.workload.AgentContainer;
 import io.kvorum.operator.workload.AgentSecret;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.kvorum.operator.workload.ServedTemplates;
 import io.kvorum.operator.workload.Workload;
 import io.vertx.core.Vertx;
@@ -187,7 +187,7 @@ class InjectionIT extends ApiServerFixture {
 
   /** API servers take a moment to hear of a configuration or of another bundle. */
   private void awaitWebhook() {
-    awaitAdmission(wanted("probe", "kvorum.io/inject: kv", ""), Injection::present);
+    awaitAdmission(wanted("probe", "kvorum.io/inject: kv", ""), AgentContainer::isIn);
   }
 
   /** A webhook that has just started may read the cluster too slowly, and then refuses the pod. */
@@ -207,13 +207,13 @@ class InjectionIT extends ApiServerFixture {
     awaitWebhook();
     int before = REVIEWS.get();
     Pod plain = make("plain", "app: web", "");
-    assertThat(Injection.present(plain)).isFalse();
+    assertThat(AgentContainer.isIn(plain)).isFalse();
     assertThat(REVIEWS).hasValue(before);
 
     Pod pod = make("asks", "app: web, kvorum.io/inject: kv", "kvorum.io/prefixes: shop/, kvorum.io/register: web, kvorum.io/drain-seconds: '7'");
 
     assertThat(REVIEWS.get()).isGreaterThan(before);
-    assertThat(pod.getSpec().getInitContainers()).extracting(Container::getName).containsExactly(Injection.CONTAINER, "first");
+    assertThat(pod.getSpec().getInitContainers()).extracting(Container::getName).containsExactly(AgentContainer.NAME, "first");
     Container agent = pod.getSpec().getInitContainers().getFirst();
     assertThat(agent.getRestartPolicy()).isEqualTo("Always");
     assertThat(agent.getImage()).isEqualTo("kvorum/kvorum:0.1.0");
@@ -245,7 +245,7 @@ class InjectionIT extends ApiServerFixture {
         mesh = injector;
         Pod pod = client.resource(wanted).dryRun().create();
 
-        assertThat(pod.getSpec().getInitContainers()).as("%s", injector).anyMatch(one -> one.getImage().equals("mesh")).anyMatch(one -> one.getName().equals(Injection.CONTAINER));
+        assertThat(pod.getSpec().getInitContainers()).as("%s", injector).anyMatch(one -> one.getImage().equals("mesh")).anyMatch(one -> one.getName().equals(AgentContainer.NAME));
         assertThat(injector.failingProbes(pod)).as("%s", injector).isEmpty();
       }
     } finally {
@@ -304,7 +304,7 @@ class InjectionIT extends ApiServerFixture {
     await(() -> !client.pods().inNamespace(namespace).withLabel("app", "shop").list().getItems().isEmpty());
 
     Pod pod = client.pods().inNamespace(namespace).withLabel("app", "shop").list().getItems().getFirst();
-    assertThat(Injection.present(pod)).isTrue();
+    assertThat(AgentContainer.isIn(pod)).isTrue();
     assertThat(secrets(pod)).containsExactly("kvorum-agent-shop");
   }
 
@@ -417,23 +417,23 @@ class InjectionIT extends ApiServerFixture {
     awaitWebhook();
     BiConsumer<String, Integer> deploy = (revision, replicas) -> apply(kind, "web", spec + " replicas: " + replicas + ",", "kvorum.io/inject: kv, revision: " + revision, "");
     deploy.accept("first", 1);
-    Pod first = ready(awaitPod("first", Injection::present));
+    Pod first = ready(awaitPod("first", AgentContainer::isIn));
     // The reconciler of workloads does not run here.
     Secret secret = AgentSecret.of(new Workload(namespace, "web"), new ClusterRef(namespace, "kv"), new AgentSecret.Content("", "", Optional.empty()));
     secret.getMetadata().getAnnotations().put(UserKeys.SERVED_TEMPLATES.name(), ServedTemplates.wanted(secret, List.of(first)));
     client.resource(secret).create();
     deploy.accept("second", 1);
-    ready(awaitPod("second", Injection::present));
+    ready(awaitPod("second", AgentContainer::isIn));
     client.resources(KvorumCluster.class).inNamespace(namespace).withName("kv").delete();
 
     deploy.accept("second", 2);
-    Pod added = ready(awaitPod("second", pod -> !Injection.present(pod)));
+    Pod added = ready(awaitPod("second", pod -> !AgentContainer.isIn(pod)));
     assertThat(client.pods().resource(added).evict()).isTrue();
-    ready(awaitPod("second", pod -> !Injection.present(pod) && !pod.getMetadata().getUid().equals(added.getMetadata().getUid())));
+    ready(awaitPod("second", pod -> !AgentContainer.isIn(pod) && !pod.getMetadata().getUid().equals(added.getMetadata().getUid())));
     assertThatThrownBy(() -> deploy.accept("third", 2)).hasMessageContaining("the change would stop working pods");
 
     deploy.accept("first", 2);
-    awaitPod("first", pod -> !Injection.present(pod));
+    awaitPod("first", pod -> !AgentContainer.isIn(pod));
   }
 
   @ParameterizedTest
@@ -468,7 +468,7 @@ class InjectionIT extends ApiServerFixture {
 
     client.resource("apiVersion: kvorum.io/v1alpha1\nkind: KvorumCluster\nmetadata: {name: later}\nspec: {version: 0.1.0, storage: {size: 1Gi}}\n").inNamespace(namespace).create();
 
-    assertThat(Injection.present(onlyPod("once"))).isTrue();
+    assertThat(AgentContainer.isIn(onlyPod("once"))).isTrue();
   }
 
   @Test
@@ -493,7 +493,7 @@ class InjectionIT extends ApiServerFixture {
     await(() -> "Guaranteed".equals(client.resource(wanted("probe", "app: web", "")).dryRun().create().getStatus().getQosClass()));
     Pod pod = make("asks", "kvorum.io/inject: kv", "");
 
-    assertThat(Injection.present(pod)).isTrue();
+    assertThat(AgentContainer.isIn(pod)).isTrue();
     assertThat(pod.getStatus().getQosClass()).isEqualTo("Guaranteed");
   }
 
@@ -509,7 +509,7 @@ class InjectionIT extends ApiServerFixture {
     Pod bad = onlyPod("bad");
     Pod lost = onlyPod("lost");
     make("fine", "kvorum.io/inject: kv", "");
-    assertThat(Injection.present(bad)).isFalse();
+    assertThat(AgentContainer.isIn(bad)).isFalse();
     assertThat(bad.getSpec().getContainers().getFirst().getEnv()).isEmpty();
 
     // Two leaders, one after the other, as after a change of the lease.
@@ -549,7 +549,7 @@ class InjectionIT extends ApiServerFixture {
     for (int phase = 0; phase < 5; phase++) {
       keeper.pass();
       awaitWebhook();
-      assertThat(Injection.present(make("rotated-" + phase, "kvorum.io/inject: kv", ""))).isTrue();
+      assertThat(AgentContainer.isIn(make("rotated-" + phase, "kvorum.io/inject: kv", ""))).isTrue();
       now = now.plus(Duration.ofMinutes(31));
     }
 
@@ -568,9 +568,9 @@ class InjectionIT extends ApiServerFixture {
     MutatingWebhookConfiguration there = client.admissionRegistration().v1().mutatingWebhookConfigurations().withName(NAME).get();
     String url = there.getWebhooks().getFirst().getClientConfig().getUrl();
     redirect("https://127.0.0.1:9/inject");
-    await(() -> !Injection.present(client.resource(wanted("probe", "kvorum.io/inject: kv", "")).dryRun().create()));
+    await(() -> !AgentContainer.isIn(client.resource(wanted("probe", "kvorum.io/inject: kv", "")).dryRun().create()));
 
-    assertThat(Injection.present(make("alone", "kvorum.io/inject: kv", ""))).isFalse();
+    assertThat(AgentContainer.isIn(make("alone", "kvorum.io/inject: kv", ""))).isFalse();
     redirect(url);
     awaitWebhook();
   }

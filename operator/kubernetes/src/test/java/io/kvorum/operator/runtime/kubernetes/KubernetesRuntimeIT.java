@@ -29,7 +29,7 @@ import io.kvorum.operator.desired.Storage;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.event.PlannedEvent;
 import io.kvorum.operator.observe.Observation;
-import io.kvorum.operator.observe.Observation.Certificates.Phase;
+import io.kvorum.operator.certificates.Authority.Phase;
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.plan.Action;
 import io.kvorum.operator.shared.keys.ClusterKeys;

@@ -146,7 +146,7 @@ class LaterReleaseIT extends ApiServerFixture {
     awaitLaterField();
     var backups =
         new BackupRuntime(
-            new KubernetesRuntime.Installation(
+            new Installation(
                 client,
                 new FreshCaches(client),
                 new Defaults("kvorum", "cluster.local"),

@@ -12,11 +12,11 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** Writes custom resources as JSON, without the defaults that the Java classes would add. */
-record RawResources(KubernetesClient client, String group, String namespace, String kind) {
+public record RawResources(KubernetesClient client, String group, String namespace, String kind) {
   private static final String STRICT = "?fieldValidation=Strict";
   private static final String DRY_RUN = STRICT + "&dryRun=All";
 
-  ObjectNode create(JsonNode spec) {
+  public ObjectNode create(JsonNode spec) {
     ObjectNode object =
         JsonNodeFactory.instance
             .objectNode()
@@ -27,16 +27,16 @@ record RawResources(KubernetesClient client, String group, String namespace, Str
   }
 
   /** Replaces the object in a dry run. */
-  ObjectNode tryUpdate(JsonNode object) {
+  public ObjectNode tryUpdate(JsonNode object) {
     return call("PUT", "/" + object.at("/metadata/name").asText() + DRY_RUN, object);
   }
 
-  ObjectNode updateStatus(JsonNode object) {
+  public ObjectNode updateStatus(JsonNode object) {
     return call("PUT", "/" + object.at("/metadata/name").asText() + "/status", object);
   }
 
   /** Deletes the objects, which an operator in a later test would reconcile. */
-  void deleteAll() {
+  public void deleteAll() {
     // The API server deletes one object after the other, so a request has only a page of them.
     JsonNode page;
     do {
@@ -45,7 +45,7 @@ record RawResources(KubernetesClient client, String group, String namespace, Str
   }
 
   /** Returns the messages of the validation rules that reject a request. */
-  static Optional<String> rejection(Runnable request) {
+  public static Optional<String> rejection(Runnable request) {
     try {
       request.run();
       return Optional.empty();

@@ -13,16 +13,16 @@ import java.util.List;
 import java.util.Map;
 
 /** Gives tests the objects as informers have them, and fails a request that writes one back. */
-final class ReducedCopies implements Interceptor {
+public final class ReducedCopies implements Interceptor {
   private static final String MARK = "isReducedCopy";
   private static final KubernetesSerialization CLUSTERS = ReducedObjects.ofClusters();
   private static final KubernetesSerialization AGENTS = ReducedObjects.ofAgentPods();
 
-  static <T extends HasMetadata> List<T> of(List<T> whole) {
+  public static <T extends HasMetadata> List<T> of(List<T> whole) {
     return whole.stream().map(object -> marked(CLUSTERS.clone(object))).toList();
   }
 
-  static List<Pod> ofAgents(List<Pod> whole) {
+  public static List<Pod> ofAgents(List<Pod> whole) {
     return whole.stream().map(pod -> marked(AGENTS.clone(pod))).toList();
   }
 

@@ -2,7 +2,7 @@ package io.kvorum.operator.runtime.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.plan.Rollout;
+import io.kvorum.operator.desired.Defaults;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
@@ -45,6 +45,6 @@ class RolloutLimiterTest {
     limiter.renew("b", now);
     now = now.plusSeconds(1);
     assertThat(limiter.countOthers("c", Set.of(), now)).isEqualTo(1);
-    assertThat(Rollout.CLUSTERS_AT_ONCE).isEqualTo(5);
+    assertThat(Defaults.CLUSTERS_AT_ONCE).isEqualTo(5);
   }
 }

@@ -260,7 +260,7 @@ class StubApiServerTest {
     FreshCaches caches = new FreshCaches(client);
     BackupRuntime runtime =
         new BackupRuntime(
-            new KubernetesRuntime.Installation(
+            new Installation(
                 client, caches, Examples.DEFAULTS, Clock.systemUTC(), new SecureRandom(), "test"),
             new NoBackups());
     assertThat(runtime.observe(backup).jobs().getFirst().message()).as("without a log").isEmpty();

@@ -15,23 +15,23 @@ import java.util.concurrent.CopyOnWriteArrayList;
  * Forwards connections from a loopback port to a server. Once stopped, it keeps them open and
  * forwards nothing, like a network partition.
  */
-final class TcpProxy implements AutoCloseable {
+public final class TcpProxy implements AutoCloseable {
   private final ServerSocket port;
   private final InetSocketAddress server;
   private final List<Socket> sockets = new CopyOnWriteArrayList<>();
   private volatile boolean cut;
 
-  TcpProxy(InetSocketAddress server) throws IOException {
+  public TcpProxy(InetSocketAddress server) throws IOException {
     this.server = server;
     this.port = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     Thread.ofVirtual().start(this::accept);
   }
 
-  int port() {
+  public int port() {
     return port.getLocalPort();
   }
 
-  void cut() {
+  public void cut() {
     cut = true;
   }
 

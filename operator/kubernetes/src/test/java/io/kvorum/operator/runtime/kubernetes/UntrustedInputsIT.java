@@ -13,6 +13,7 @@ import io.kvorum.operator.console.Caller;
 import io.kvorum.operator.console.kubernetes.KubernetesClusterSource;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationSpecBuilder;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.observe.Observation;
@@ -20,7 +21,6 @@ import io.kvorum.operator.plan.Situation;
 import io.kvorum.operator.plan.rung.Planner;
 import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.status.StatusWriter;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +37,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What users write into labels, annotations and statuses, on a real API server. */
-class UntrustedInputsIT extends ApiServerFixture {
+public class UntrustedInputsIT extends ApiServerFixture {
   /** Returns every key of the documented list, with a value that none of them expects. */
   static Map<String, String> garbledKeys() throws IOException {
     Map<String, String> keys = new TreeMap<>();
@@ -49,7 +49,7 @@ class UntrustedInputsIT extends ApiServerFixture {
     return keys;
   }
 
-  static void annotate(HasMetadata object, Map<String, String> annotations) {
+  public static void annotate(HasMetadata object, Map<String, String> annotations) {
     client
         .resource(object)
         .patch(
@@ -58,7 +58,7 @@ class UntrustedInputsIT extends ApiServerFixture {
   }
 
   /** Creates an object with the labels and the owner of the original, and all keys garbled. */
-  static <T extends HasMetadata> T lookAlike(T original, Map<String, String> labels)
+  public static <T extends HasMetadata> T lookAlike(T original, Map<String, String> labels)
       throws IOException {
     T copy = Serialization.clone(original);
     copy.setMetadata(
@@ -171,8 +171,8 @@ class UntrustedInputsIT extends ApiServerFixture {
             copy -> assertThat(client.resource(copy).get().isMarkedForDeletion()).isFalse());
   }
 
-  private KubernetesRuntime.Installation installation() {
-    return new KubernetesRuntime.Installation(
+  private Installation installation() {
+    return new Installation(
         client,
         new FreshCaches(client),
         new Defaults("kvorum/kvorum", "cluster.local"),
@@ -202,7 +202,7 @@ class UntrustedInputsIT extends ApiServerFixture {
   @Test
   void onlyTheConsolesSignatureProvesWhoRequestedAnOperation() {
     KubernetesRuntime otherReplica =
-        new KubernetesRuntime(installation(), new KubernetesRuntime.Target(namespace, "kv"));
+        new KubernetesRuntime(installation(), new ClusterRef(namespace, "kv"));
     new KubernetesClusterSource(installation())
         .create(
             new ClusterRef(namespace, "kv"),

@@ -8,13 +8,13 @@ import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.client.dsl.Resource;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.kvorum.operator.certificates.Authority.Phase;
 import io.kvorum.operator.certificates.Pem;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumUser;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.desired.Defaults;
-import io.kvorum.operator.observe.Observation.Certificates.Phase;
 import io.kvorum.operator.shared.keys.UserKeys;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.kvorum.operator.workload.ModelUsers;
 import io.kvorum.operator.workload.Workload;
 import java.security.SecureRandom;
@@ -80,8 +80,8 @@ class UserRuntimeIT extends ApiServerFixture {
         .resource(pod())
         .subresource("status")
         .patch(MERGE, "{\"status\": {\"podIP\": \"192.0.2.1\"}}");
-    KubernetesRuntime.Installation installation =
-        new KubernetesRuntime.Installation(
+    Installation installation =
+        new Installation(
             client,
             new FreshCaches(client),
             new Defaults("kvorum/kvorum", "cluster.local"),

@@ -16,23 +16,24 @@ import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.certificates.Authority;
+import io.kvorum.operator.certificates.Authority.Phase;
 import io.kvorum.operator.certificates.Pem;
 import io.kvorum.operator.crd.KvorumCluster;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.desired.Defaults;
 import io.kvorum.operator.desired.Names;
 import io.kvorum.operator.desired.Secrets;
 import io.kvorum.operator.event.EventReason;
 import io.kvorum.operator.inject.Injection;
 import io.kvorum.operator.inject.InjectionContext;
-import io.kvorum.operator.observe.Observation.Certificates;
-import io.kvorum.operator.observe.Observation.Certificates.Phase;
 import io.kvorum.operator.runtime.Owners;
 import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.shared.keys.InjectionKeys;
 import io.kvorum.operator.shared.keys.UserKeys;
+import io.kvorum.operator.workload.AgentContainer;
 import io.kvorum.operator.workload.AgentSecret;
 import io.kvorum.operator.workload.Declaration;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
 import io.kvorum.operator.workload.ModelUsers;
 import io.kvorum.operator.workload.Permission;
 import io.kvorum.operator.workload.Permission.Access;
@@ -76,8 +77,8 @@ class WorkloadRuntimeIT extends ApiServerFixture {
   }
 
   private WorkloadRuntime workloadsOf(String cluster) {
-    KubernetesRuntime.Installation installation =
-        new KubernetesRuntime.Installation(
+    Installation installation =
+        new Installation(
             client, new LaggingSecrets(), new Defaults("kvorum/kvorum", "cluster.local"), Clock.systemUTC(), new SecureRandom(), "it");
     return new WorkloadRuntime(installation, new FreshWorkloads(), Optional.empty(), Set.of(), new ClusterRef(namespace, cluster), store -> users);
   }
@@ -96,7 +97,7 @@ class WorkloadRuntimeIT extends ApiServerFixture {
   @Test
   void aStaleCacheOfTheClustersSecretsReachesNoWorkload() {
     staleSecrets = new FreshCaches(client).secrets(namespace, "kv");
-    runtime.rotateCertificates(Certificates.Phase.TRUST_BOTH);
+    runtime.rotateCertificates(Authority.Phase.TRUST_BOTH);
     pass();
     pod(namespace, "web", Map.of());
 
@@ -234,7 +235,7 @@ class WorkloadRuntimeIT extends ApiServerFixture {
     Supplier<String> subject = () -> Pem.certificates(text(SECRET, Secrets.CERTIFICATE)).getFirst().getSubjectX500Principal().getName();
     apply("auth: {enabled: false}, tls: {client: {mode: Managed, clientAuth: Required}}");
     client.resource(asking("old", "kv").editSpec().addNewInitContainerLike(asking("old", "kv").buildSpec().getContainers().getFirst())
-        .withName(Injection.CONTAINER).withArgs("--cert=tls.crt").endInitContainer().endSpec().build()).create();
+        .withName(AgentContainer.NAME).withArgs("--cert=tls.crt").endInitContainer().endSpec().build()).create();
     look();
     assertThat(subject.get()).isEqualTo("CN=" + user());
 
@@ -252,7 +253,7 @@ class WorkloadRuntimeIT extends ApiServerFixture {
   void theSecretRemembersTheTemplatesThatHaveHadAgents() {
     for (String hash : List.of("first", "second")) {
       client.resource(asking(hash, "kv").editMetadata().addToLabels("pod-template-hash", hash).endMetadata().editSpec()
-          .addNewInitContainerLike(asking(hash, "kv").buildSpec().getContainers().getFirst()).withName(Injection.CONTAINER).endInitContainer().endSpec().build()).create();
+          .addNewInitContainerLike(asking(hash, "kv").buildSpec().getContainers().getFirst()).withName(AgentContainer.NAME).endInitContainer().endSpec().build()).create();
       look();
     }
     client.resource(asking("none", "kv").editMetadata().addToLabels("pod-template-hash", "none").endMetadata().build()).create();

@@ -2,6 +2,7 @@ package io.kvorum.operator.runtime.local;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.kvorum.operator.backup.BackupAction;
+import io.kvorum.operator.certificates.Authority;
 import io.kvorum.operator.certificates.Issuer;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumCluster;
@@ -10,6 +11,7 @@ import io.kvorum.operator.crd.KvorumMemberSpec;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.desired.AuthAtStart;
 import io.kvorum.operator.desired.Defaults;
+import io.kvorum.operator.desired.Digest;
 import io.kvorum.operator.desired.MemberConfig;
 import io.kvorum.operator.desired.ServerOptions;
 import io.kvorum.operator.event.PlannedEvent;
@@ -130,7 +132,7 @@ public final class LocalRuntime implements ClusterRuntime {
   }
 
   private String templateHash(KvorumCluster cluster) {
-    return ServerOptions.sha256(
+    return Digest.sha256(
         cluster.acceptedVersion() + "\n" + String.join(" ", cluster.getSpec().jvmOptions()) + "\n" + MemberConfig.restartHash(cluster.getSpec()));
   }
 
@@ -360,7 +362,7 @@ public final class LocalRuntime implements ClusterRuntime {
   }
 
   @Override
-  public void rotateCertificates(Observation.Certificates.Phase phase) {
+  public void rotateCertificates(Authority.Phase phase) {
     attempt(() -> certificates.rotate(state.cluster(), state.members().all(), phase));
   }
 

@@ -4,7 +4,7 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.engine.ClusterEngine;
 import io.kvorum.operator.event.PlannedEvent;
-import io.kvorum.operator.plan.WriteRefusal;
+import io.kvorum.operator.plan.RefusedWrites;
 import io.kvorum.operator.plan.rung.Planner;
 import io.kvorum.operator.status.StatusWriter;
 import io.kvorum.operator.store.GrpcStoreAdmin;
@@ -221,7 +221,7 @@ public final class Up {
     KvorumClusterStatus status = state.cluster().getStatus();
     // An Event has said it when it began, but not if that was in an earlier run.
     if (shown.isEmpty() && !refusalShown) {
-      status.condition("Ready").filter(ready -> WriteRefusal.isReason(ready.reason())).ifPresent(ready -> {
+      status.condition("Ready").filter(ready -> RefusedWrites.isReason(ready.reason())).ifPresent(ready -> {
         out.print(MemberTable.render(status, runtime.endpoints()));
         say("not ready: " + ready.message());
         refusalShown = true;

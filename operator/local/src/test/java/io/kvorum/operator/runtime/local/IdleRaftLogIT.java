@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.operator.observe.StoreState;
 import io.kvorum.operator.store.GrpcUserAdmin;
-import io.kvorum.operator.workload.Workload;
+import io.kvorum.operator.workload.Account;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,8 +49,8 @@ class IdleRaftLogIT {
       passes(lab, users, auth);
 
       assertThat(index(lab, auth)).isEqualTo(before);
-      users.addRole(lab.endpoints(), Workload.USER_PREFIX + "late");
-      assertThat(users.read(lab.endpoints()).roles()).containsKey(Workload.USER_PREFIX + "late");
+      users.addRole(lab.endpoints(), Account.AGENT_PREFIX + "late");
+      assertThat(users.read(lab.endpoints()).roles()).containsKey(Account.AGENT_PREFIX + "late");
       assertThat(index(lab, auth)).isGreaterThan(before);
 
       assertIdleObservationAgrees(lab);

@@ -20,7 +20,7 @@ import io.kvorum.operator.runtime.StoreUsers;
 import io.kvorum.operator.store.StoreAdmin.StoreException;
 import io.kvorum.operator.workload.AgentSecret;
 import io.kvorum.operator.workload.Declaration;
-import io.kvorum.operator.workload.Declaration.ClusterRef;
+import io.kvorum.operator.desired.ClusterRef;
 import io.kvorum.operator.workload.Workload;
 import io.kvorum.operator.workload.WorkloadAction;
 import io.kvorum.operator.workload.WorkloadObservation;
