@@ -1,14 +1,18 @@
 package io.kvorum.operator;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import io.kvorum.operator.cluster.plan.ActionParameters;
 import io.kvorum.operator.crd.CurrentAction;
-import io.kvorum.operator.plan.ActionParameters;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.LocalDateTime;
@@ -21,25 +25,26 @@ import org.junit.jupiter.api.Test;
 /** What decides does no I/O, reads no clock and draws no random numbers; so an observation reproduces every decision. */
 @Tag("exhaustive")
 class PurityTest {
-  private static final String[] PURE = {
-    "io.kvorum.operator.plan..", "io.kvorum.operator.status..", "io.kvorum.operator.desired..", "io.kvorum.operator.crd..", "io.kvorum.operator.backup..",
-    "io.kvorum.operator.schedule..", "io.kvorum.operator.workload..", "io.kvorum.operator.inject..", "io.kvorum.operator.users..",
-    "io.kvorum.operator.quota.."
-  };
+  /** The model, and all of the module core but for the keys and serial numbers of certificates. */
+  private static final DescribedPredicate<JavaClass> PURE =
+      resideInAnyPackage(
+              "io.kvorum.operator.crd..", "io.kvorum.operator.shared..", "io.kvorum.operator.cluster..", "io.kvorum.operator.backups..",
+              "io.kvorum.operator.users..", "io.kvorum.operator.injection..")
+          .and(resideOutsideOfPackages("..kubernetes..", "..engine..", "..certificates..", "..grpc..", "..runtime.."));
   private static final JavaClasses CLASSES =
       new ClassFileImporter().withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
           .withImportOption(location -> !location.contains("-tests.jar")).importPackages("io.kvorum.operator");
 
   @Test
   void whatDecidesTouchesNothingOutside() {
-    noClasses().that().resideInAnyPackage(PURE).should().dependOnClassesThat().resideInAnyPackage(
-        "java.net..", "java.nio.channels..", "java.nio.file..", "io.grpc..", "io.javaoperatorsdk..", "io.kvorum.operator.runtime..",
-        "io.kvorum.operator.store..", "io.kvorum.operator.act..", "io.kvorum.operator.engine..").check(CLASSES);
+    noClasses().that(PURE).should().dependOnClassesThat().resideInAnyPackage(
+        "java.net..", "java.nio.channels..", "java.nio.file..", "io.grpc..", "io.javaoperatorsdk..", "io.kvorum.operator..runtime..",
+        "io.kvorum.operator..grpc..", "io.kvorum.operator..kubernetes..", "io.kvorum.operator..engine..").check(CLASSES);
   }
 
   @Test
   void whatDecidesReadsNoClockAndDrawsNoNumbers() {
-    noClasses().that().resideInAnyPackage(PURE)
+    noClasses().that(PURE)
         .should().callMethod(Instant.class, "now")
         .orShould().callMethod(LocalDateTime.class, "now")
         .orShould().callMethod(ZonedDateTime.class, "now")
@@ -54,14 +59,14 @@ class PurityTest {
   @Test
   void packagesFormNoCircles() {
     assertThat(CLASSES.containPackage("io.kvorum.operator.api")).as("the operator has the deprecated records").isFalse();
-    assertThat(List.of("crd", "plan", "engine", "console", "runtime.kubernetes", "runtime.local", "plugin", "process"))
+    assertThat(List.of("crd", "cluster.plan", "cluster.engine", "console", "cluster.kubernetes", "runtime.local", "plugin", "process"))
         .as("a package of each module is checked").allMatch(name -> CLASSES.containPackage("io.kvorum.operator." + name));
     slices().matching("io.kvorum.(**)").should().beFreeOfCycles().check(CLASSES);
   }
 
   @Test
   void theKubernetesClientStaysOutOfPlanAndStatus() {
-    noClasses().that().resideInAnyPackage("io.kvorum.operator.plan..", "io.kvorum.operator.status..")
+    noClasses().that(PURE)
         .should().dependOnClassesThat().haveFullyQualifiedName("io.fabric8.kubernetes.client.KubernetesClient").check(CLASSES);
   }
 

@@ -1,7 +1,7 @@
 package io.kvorum.operator.process;
 
 import io.kvorum.client.x509.LenientTls;
-import io.kvorum.operator.runtime.OperatorVersion;
+import io.kvorum.operator.shared.runtime.OperatorVersion;
 import io.quarkus.runtime.Quarkus;
 import io.quarkus.runtime.annotations.QuarkusMain;
 import java.security.Security;

@@ -1,10 +1,10 @@
 package io.kvorum.operator.process;
 
 import io.kvorum.operator.crd.ImageSpec;
-import io.kvorum.operator.desired.Defaults;
-import io.kvorum.operator.dns.ClusterDns;
-import io.kvorum.operator.observe.RestoreSources;
-import io.kvorum.operator.webhook.Admission.FailurePolicy;
+import io.kvorum.operator.injection.dns.ClusterDns;
+import io.kvorum.operator.injection.kubernetes.webhook.Admission.FailurePolicy;
+import io.kvorum.operator.shared.objects.Defaults;
+import io.kvorum.operator.shared.objects.RestoreSources;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;

@@ -2,7 +2,7 @@ package io.kvorum.operator.console;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.ByteString;
-import io.kvorum.operator.desired.ClusterRef;
+import io.kvorum.operator.shared.objects.ClusterRef;
 import io.vertx.core.MultiMap;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Base64;

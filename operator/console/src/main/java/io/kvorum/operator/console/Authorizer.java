@@ -1,6 +1,6 @@
 package io.kvorum.operator.console;
 
-import io.kvorum.operator.desired.ClusterRef;
+import io.kvorum.operator.shared.objects.ClusterRef;
 import java.util.Optional;
 
 /**

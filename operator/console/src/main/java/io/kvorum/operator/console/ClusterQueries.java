@@ -3,7 +3,7 @@ package io.kvorum.operator.console;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.kvorum.operator.crd.KvorumCluster;
-import io.kvorum.operator.desired.ClusterRef;
+import io.kvorum.operator.shared.objects.ClusterRef;
 import java.net.HttpURLConnection;
 import java.time.Clock;
 import java.time.Duration;

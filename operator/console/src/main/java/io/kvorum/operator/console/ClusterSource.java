@@ -4,9 +4,9 @@ import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
-import io.kvorum.operator.desired.ClusterRef;
-import io.kvorum.operator.store.StoreAccess;
-import io.kvorum.operator.store.StoreAdmin.Endpoint;
+import io.kvorum.operator.shared.grpc.StoreAccess;
+import io.kvorum.operator.shared.grpc.StoreAdmin.Endpoint;
+import io.kvorum.operator.shared.objects.ClusterRef;
 import java.util.List;
 import java.util.Optional;
 

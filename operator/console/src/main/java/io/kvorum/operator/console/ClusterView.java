@@ -1,5 +1,8 @@
 package io.kvorum.operator.console;
 
+import io.kvorum.operator.cluster.plan.Plan;
+import io.kvorum.operator.cluster.plan.Situation;
+import io.kvorum.operator.cluster.state.StorageState;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.CurrentAction;
@@ -11,13 +14,10 @@ import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.crd.KvorumMemberStatus;
 import io.kvorum.operator.crd.StandbyStatus;
-import io.kvorum.operator.observe.RepairReport;
-import io.kvorum.operator.observe.StandbyReport;
-import io.kvorum.operator.observe.StoreState;
-import io.kvorum.operator.observe.StoreState.MemberAnswer;
-import io.kvorum.operator.plan.Plan;
-import io.kvorum.operator.plan.Situation;
-import io.kvorum.operator.plan.StorageState;
+import io.kvorum.operator.shared.store.RepairReport;
+import io.kvorum.operator.shared.store.StandbyReport;
+import io.kvorum.operator.shared.store.StoreState;
+import io.kvorum.operator.shared.store.StoreState.MemberAnswer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;

@@ -3,7 +3,7 @@ package io.kvorum.operator.console;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
-import io.kvorum.operator.desired.ClusterRef;
+import io.kvorum.operator.shared.objects.ClusterRef;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;

@@ -3,7 +3,7 @@ package io.kvorum.operator.console;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.grpc.StatusRuntimeException;
-import io.kvorum.operator.desired.ClusterRef;
+import io.kvorum.operator.shared.objects.ClusterRef;
 import io.kvorum.protocol.v1.LoadGrpc;
 import io.kvorum.protocol.v1.SlowCause;
 import io.kvorum.protocol.v1.TopRequest;

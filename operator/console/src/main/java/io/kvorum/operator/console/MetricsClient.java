@@ -2,7 +2,7 @@ package io.kvorum.operator.console;
 
 import io.kvorum.client.Address;
 import io.kvorum.client.Tls;
-import io.kvorum.operator.store.StoreAccess;
+import io.kvorum.operator.shared.grpc.StoreAccess;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;

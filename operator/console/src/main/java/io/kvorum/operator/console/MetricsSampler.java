@@ -1,8 +1,8 @@
 package io.kvorum.operator.console;
 
 import io.kvorum.operator.crd.KvorumCluster;
-import io.kvorum.operator.desired.ClusterRef;
-import io.kvorum.operator.store.StoreAdmin.Endpoint;
+import io.kvorum.operator.shared.grpc.StoreAdmin.Endpoint;
+import io.kvorum.operator.shared.objects.ClusterRef;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Clock;

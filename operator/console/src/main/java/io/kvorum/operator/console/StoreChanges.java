@@ -11,7 +11,7 @@ import io.kvorum.client.registration.InstanceAdmin;
 import io.kvorum.kubernetes.ObjectWriter;
 import io.kvorum.kubernetes.StoredObject;
 import io.kvorum.kubernetes.UndoPlan;
-import io.kvorum.operator.desired.ClusterRef;
+import io.kvorum.operator.shared.objects.ClusterRef;
 import io.kvorum.protocol.etcdserverpb.AlarmRequest;
 import io.kvorum.protocol.etcdserverpb.AlarmResponse;
 import io.kvorum.protocol.etcdserverpb.AlarmType;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.crd.KvorumBackupSchedule;
-import io.kvorum.operator.observe.RepairReport;
-import io.kvorum.operator.observe.StandbyReport;
-import io.kvorum.operator.observe.StoreState;
-import io.kvorum.operator.observe.StoreState.ActiveAlarm;
-import io.kvorum.operator.observe.StoreState.MemberAnswer;
-import io.kvorum.operator.quota.QuotaState;
+import io.kvorum.operator.shared.store.QuotaState;
+import io.kvorum.operator.shared.store.RepairReport;
+import io.kvorum.operator.shared.store.StandbyReport;
+import io.kvorum.operator.shared.store.StoreState;
+import io.kvorum.operator.shared.store.StoreState.ActiveAlarm;
+import io.kvorum.operator.shared.store.StoreState.MemberAnswer;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

@@ -1,14 +1,14 @@
 package io.kvorum.operator.console;
 
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.cluster.desired.Examples;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.crd.KvorumOperation;
-import io.kvorum.operator.desired.ClusterRef;
-import io.kvorum.operator.desired.Examples;
-import io.kvorum.operator.store.StoreAccess;
-import io.kvorum.operator.store.StoreAdmin.Endpoint;
+import io.kvorum.operator.shared.grpc.StoreAccess;
+import io.kvorum.operator.shared.grpc.StoreAdmin.Endpoint;
+import io.kvorum.operator.shared.objects.ClusterRef;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

@@ -10,7 +10,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ServerCalls;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.Headers;
-import io.kvorum.operator.store.StoreAdmin.Endpoint;
+import io.kvorum.operator.shared.grpc.StoreAdmin.Endpoint;
 import io.kvorum.protocol.etcdserverpb.AuthGrpc;
 import io.kvorum.protocol.etcdserverpb.AuthenticateResponse;
 import io.kvorum.protocol.etcdserverpb.ClusterGrpc;

@@ -3,10 +3,10 @@ package io.kvorum.operator.console;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.operator.certificates.Issuer;
-import io.kvorum.operator.certificates.KeyPairPem;
-import io.kvorum.operator.certificates.Leaf;
-import io.kvorum.operator.store.StoreAccess;
+import io.kvorum.operator.shared.certificates.Issuer;
+import io.kvorum.operator.shared.certificates.KeyPairPem;
+import io.kvorum.operator.shared.certificates.Leaf;
+import io.kvorum.operator.shared.grpc.StoreAccess;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;

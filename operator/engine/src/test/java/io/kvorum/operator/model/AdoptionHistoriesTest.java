@@ -6,7 +6,7 @@ import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.Condition.Status;
 import io.kvorum.operator.crd.KvorumMember;
-import io.kvorum.operator.store.ProgressReport;
+import io.kvorum.operator.shared.grpc.ProgressReport;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

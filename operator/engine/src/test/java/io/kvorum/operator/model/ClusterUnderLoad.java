@@ -1,11 +1,11 @@
 package io.kvorum.operator.model;
 
+import io.kvorum.operator.cluster.member.MemberConfig;
+import io.kvorum.operator.cluster.member.TemplateHash;
+import io.kvorum.operator.cluster.rule.update.ClusterQuotas;
 import io.kvorum.operator.crd.KvorumClusterSpec;
-import io.kvorum.operator.desired.Defaults;
-import io.kvorum.operator.desired.MemberConfig;
-import io.kvorum.operator.desired.TemplateHash;
-import io.kvorum.operator.plan.rung.ClusterQuotas;
-import io.kvorum.operator.quota.Quota;
+import io.kvorum.operator.shared.objects.Defaults;
+import io.kvorum.operator.shared.store.Quota;
 import java.util.List;
 
 /**

@@ -2,13 +2,13 @@ package io.kvorum.operator.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.operator.cluster.Planner;
+import io.kvorum.operator.cluster.engine.ClusterEngine;
+import io.kvorum.operator.cluster.status.StatusWriter;
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
-import io.kvorum.operator.engine.ClusterEngine;
-import io.kvorum.operator.event.PlannedEvent;
-import io.kvorum.operator.plan.rung.Planner;
-import io.kvorum.operator.status.StatusWriter;
+import io.kvorum.operator.shared.status.PlannedEvent;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

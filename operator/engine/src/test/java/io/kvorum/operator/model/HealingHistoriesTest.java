@@ -2,7 +2,7 @@ package io.kvorum.operator.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.observe.Observation.NodeState;
+import io.kvorum.operator.cluster.observe.Observation.NodeState;
 import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;

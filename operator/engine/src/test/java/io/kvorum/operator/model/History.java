@@ -1,7 +1,12 @@
 package io.kvorum.operator.model;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
-import io.kvorum.operator.backup.BackupAction;
+import io.kvorum.operator.backups.catalog.BackupAction;
+import io.kvorum.operator.cluster.Planner;
+import io.kvorum.operator.cluster.engine.ClusterEngine;
+import io.kvorum.operator.cluster.observe.Observation.NodeState;
+import io.kvorum.operator.cluster.plan.Plan;
+import io.kvorum.operator.cluster.status.StatusWriter;
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec;
@@ -9,12 +14,7 @@ import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.crd.KvorumMember;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationSpec;
-import io.kvorum.operator.engine.ClusterEngine;
-import io.kvorum.operator.observe.Observation.NodeState;
-import io.kvorum.operator.observe.StoreState.ActiveAlarm;
-import io.kvorum.operator.plan.Plan;
-import io.kvorum.operator.plan.rung.Planner;
-import io.kvorum.operator.status.StatusWriter;
+import io.kvorum.operator.shared.store.StoreState.ActiveAlarm;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -2,13 +2,13 @@ package io.kvorum.operator.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.engine.ClusterEngine;
-import io.kvorum.operator.observe.Observation.NodeState;
-import io.kvorum.operator.observe.RepairReport;
-import io.kvorum.operator.observe.StoreState.ActiveAlarm;
-import io.kvorum.operator.plan.rung.Planner;
-import io.kvorum.operator.runtime.ClusterRuntime;
-import io.kvorum.operator.status.StatusWriter;
+import io.kvorum.operator.cluster.Planner;
+import io.kvorum.operator.cluster.engine.ClusterEngine;
+import io.kvorum.operator.cluster.engine.ClusterRuntime;
+import io.kvorum.operator.cluster.observe.Observation.NodeState;
+import io.kvorum.operator.cluster.status.StatusWriter;
+import io.kvorum.operator.shared.store.RepairReport;
+import io.kvorum.operator.shared.store.StoreState.ActiveAlarm;
 import java.lang.reflect.Proxy;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

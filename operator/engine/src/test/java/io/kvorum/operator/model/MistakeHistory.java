@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.kvorum.operator.certificates.Authority;
+import io.kvorum.operator.cluster.plan.MoveState;
 import io.kvorum.operator.crd.TlsSpec;
-import io.kvorum.operator.desired.Names;
-import io.kvorum.operator.plan.MoveState;
+import io.kvorum.operator.shared.certificates.Authority;
 import io.kvorum.operator.shared.keys.ClusterKeys;
+import io.kvorum.operator.shared.objects.Names;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -2,12 +2,12 @@ package io.kvorum.operator.model;
 
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudgetSpec;
+import io.kvorum.operator.cluster.desired.Budget;
+import io.kvorum.operator.cluster.observe.Observation;
+import io.kvorum.operator.cluster.observe.Observation.NodeState;
+import io.kvorum.operator.cluster.plan.Situation;
+import io.kvorum.operator.cluster.plan.VolumeHealth;
 import io.kvorum.operator.crd.KvorumMemberStatus.Role;
-import io.kvorum.operator.desired.Budget;
-import io.kvorum.operator.observe.Observation;
-import io.kvorum.operator.observe.Observation.NodeState;
-import io.kvorum.operator.plan.Situation;
-import io.kvorum.operator.plan.VolumeHealth;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;

@@ -1,10 +1,10 @@
 package io.kvorum.operator.model;
 
-import io.kvorum.operator.backup.BackupAction;
-import io.kvorum.operator.backup.BackupObservation;
-import io.kvorum.operator.backup.JobScope;
+import io.kvorum.operator.backups.catalog.BackupAction;
+import io.kvorum.operator.backups.run.BackupObservation;
+import io.kvorum.operator.backups.run.JobScope;
+import io.kvorum.operator.cluster.member.SeedRestore;
 import io.kvorum.operator.crd.KvorumBackupSpec.Type;
-import io.kvorum.operator.desired.SeedRestore;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

@@ -1,11 +1,11 @@
 package io.kvorum.operator.model;
 
+import io.kvorum.operator.cluster.member.Spread;
+import io.kvorum.operator.cluster.observe.Observation.NodeState;
+import io.kvorum.operator.cluster.observe.Placement;
+import io.kvorum.operator.cluster.plan.ActionParameters.Destination;
+import io.kvorum.operator.cluster.plan.MoveState;
 import io.kvorum.operator.crd.CurrentAction;
-import io.kvorum.operator.desired.Spread;
-import io.kvorum.operator.observe.Observation.NodeState;
-import io.kvorum.operator.observe.Placement;
-import io.kvorum.operator.plan.ActionParameters.Destination;
-import io.kvorum.operator.plan.MoveState;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;

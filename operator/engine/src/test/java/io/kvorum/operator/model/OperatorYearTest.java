@@ -2,15 +2,15 @@ package io.kvorum.operator.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.backup.Chains;
-import io.kvorum.operator.backup.Continuous;
-import io.kvorum.operator.backup.Places;
+import io.kvorum.operator.backups.catalog.Chains;
+import io.kvorum.operator.backups.catalog.Continuous;
+import io.kvorum.operator.backups.catalog.Places;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumBackupSpec.Type;
-import io.kvorum.operator.desired.Names;
-import io.kvorum.operator.desired.Names.Plane;
-import io.kvorum.operator.desired.Secrets;
+import io.kvorum.operator.shared.objects.Names;
+import io.kvorum.operator.shared.objects.Names.Plane;
+import io.kvorum.operator.shared.objects.Secrets;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;

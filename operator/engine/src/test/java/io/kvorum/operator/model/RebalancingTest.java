@@ -2,12 +2,12 @@ package io.kvorum.operator.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.operator.cluster.observe.Observation.NodeState;
+import io.kvorum.operator.cluster.plan.MoveState;
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumClusterStatus;
-import io.kvorum.operator.event.EventReason;
-import io.kvorum.operator.observe.Observation.NodeState;
-import io.kvorum.operator.plan.MoveState;
 import io.kvorum.operator.shared.keys.ClusterKeys;
+import io.kvorum.operator.shared.status.EventReason;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

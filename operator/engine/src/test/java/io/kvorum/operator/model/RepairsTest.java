@@ -3,12 +3,12 @@ package io.kvorum.operator.model;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.operator.crd.Condition;
-import io.kvorum.operator.event.EventReason;
-import io.kvorum.operator.event.PlannedEvent;
-import io.kvorum.operator.observe.RepairReport;
-import io.kvorum.operator.observe.RepairReport.Damage;
-import io.kvorum.operator.observe.RepairReport.Repair;
-import io.kvorum.operator.store.ProgressReport;
+import io.kvorum.operator.shared.grpc.ProgressReport;
+import io.kvorum.operator.shared.status.EventReason;
+import io.kvorum.operator.shared.status.PlannedEvent;
+import io.kvorum.operator.shared.store.RepairReport;
+import io.kvorum.operator.shared.store.RepairReport.Damage;
+import io.kvorum.operator.shared.store.RepairReport.Repair;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -2,13 +2,13 @@ package io.kvorum.operator.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.engine.ClusterEngine;
-import io.kvorum.operator.plan.rung.Planner;
-import io.kvorum.operator.runtime.ClusterRuntime;
+import io.kvorum.operator.cluster.Planner;
+import io.kvorum.operator.cluster.engine.ClusterEngine;
+import io.kvorum.operator.cluster.engine.ClusterRuntime;
+import io.kvorum.operator.cluster.status.StatusWriter;
+import io.kvorum.operator.shared.grpc.Requester;
+import io.kvorum.operator.shared.grpc.StoreAdmin;
 import io.kvorum.operator.shared.keys.ClusterKeys;
-import io.kvorum.operator.status.StatusWriter;
-import io.kvorum.operator.store.Requester;
-import io.kvorum.operator.store.StoreAdmin;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;

@@ -2,6 +2,9 @@ package io.kvorum.operator.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.operator.cluster.observe.Observation.NodeState;
+import io.kvorum.operator.cluster.plan.Steps;
+import io.kvorum.operator.cluster.procedure.RestoreInPlace;
 import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupSpec;
@@ -12,9 +15,6 @@ import io.kvorum.operator.crd.KvorumClusterStatusBuilder;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationStatus;
 import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
-import io.kvorum.operator.observe.Observation.NodeState;
-import io.kvorum.operator.plan.Steps;
-import io.kvorum.operator.plan.procedure.RestoreInPlace;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

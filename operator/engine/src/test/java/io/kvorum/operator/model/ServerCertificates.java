@@ -1,6 +1,6 @@
 package io.kvorum.operator.model;
 
-import io.kvorum.operator.certificates.KeyPairPem;
+import io.kvorum.operator.shared.certificates.KeyPairPem;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;

@@ -7,7 +7,7 @@ import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
-import io.kvorum.operator.store.ProgressReport;
+import io.kvorum.operator.shared.grpc.ProgressReport;
 import java.time.Duration;
 import java.util.Map;
 import java.util.function.BooleanSupplier;

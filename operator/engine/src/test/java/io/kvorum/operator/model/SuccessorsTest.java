@@ -2,9 +2,9 @@ package io.kvorum.operator.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.operator.cluster.observe.Successor.Kind;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
-import io.kvorum.operator.observe.Successor.Kind;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

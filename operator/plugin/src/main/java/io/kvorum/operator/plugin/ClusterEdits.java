@@ -7,8 +7,8 @@ import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumMember;
-import io.kvorum.operator.desired.KubernetesJson;
 import io.kvorum.operator.shared.keys.ClusterKeys;
+import io.kvorum.operator.shared.objects.KubernetesJson;
 
 /** The edits that the operator advises. Plain kubectl could not check the fingerprint first. */
 record ClusterEdits(KvorumCluster cluster, KubernetesClient client) {

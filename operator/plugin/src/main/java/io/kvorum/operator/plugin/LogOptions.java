@@ -1,7 +1,7 @@
 package io.kvorum.operator.plugin;
 
 import io.kvorum.client.PointInTime;
-import io.kvorum.operator.desired.MemberPod;
+import io.kvorum.operator.cluster.member.MemberPod;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

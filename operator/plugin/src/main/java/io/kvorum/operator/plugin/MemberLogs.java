@@ -1,10 +1,10 @@
 package io.kvorum.operator.plugin;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.kvorum.operator.desired.Names;
-import io.kvorum.operator.event.Text;
 import io.kvorum.operator.plugin.ContainerLog.Line;
 import io.kvorum.operator.shared.keys.ClusterKeys;
+import io.kvorum.operator.shared.objects.Names;
+import io.kvorum.operator.shared.status.Text;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.HttpURLConnection;

@@ -1,10 +1,10 @@
 package io.kvorum.operator.plugin;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.kvorum.operator.cluster.status.StatusAuthor;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumCluster;
-import io.kvorum.operator.desired.Names;
-import io.kvorum.operator.status.StatusAuthor;
+import io.kvorum.operator.shared.objects.Names;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.time.Duration;

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import io.kvorum.operator.desired.MemberPod;
+import io.kvorum.operator.cluster.member.MemberPod;
 import io.kvorum.operator.shared.keys.ClusterKeys;
 import java.util.Comparator;
 import java.util.Locale;

@@ -1,6 +1,6 @@
 package io.kvorum.operator.plugin;
 
-import io.kvorum.operator.runtime.OperatorVersion;
+import io.kvorum.operator.shared.runtime.OperatorVersion;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;

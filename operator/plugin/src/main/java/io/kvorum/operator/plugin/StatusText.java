@@ -1,18 +1,18 @@
 package io.kvorum.operator.plugin;
 
+import io.kvorum.operator.cluster.plan.MemberProgress;
+import io.kvorum.operator.cluster.plan.MemberRepairs;
+import io.kvorum.operator.cluster.plan.Rollback;
+import io.kvorum.operator.cluster.state.RefusedWrites;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.CurrentAction;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.crd.StandbyStatus;
-import io.kvorum.operator.event.Readiness;
-import io.kvorum.operator.observe.CredentialsReport;
-import io.kvorum.operator.plan.MemberProgress;
-import io.kvorum.operator.plan.MemberRepairs;
-import io.kvorum.operator.plan.RefusedWrites;
-import io.kvorum.operator.plan.Rollback;
-import io.kvorum.operator.status.TextTable;
+import io.kvorum.operator.shared.status.CredentialsReport;
+import io.kvorum.operator.shared.status.Readiness;
+import io.kvorum.operator.shared.status.TextTable;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

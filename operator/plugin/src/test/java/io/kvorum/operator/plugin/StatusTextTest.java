@@ -3,9 +3,9 @@ package io.kvorum.operator.plugin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.cluster.desired.Examples;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterStatus;
-import io.kvorum.operator.desired.Examples;
 import org.junit.jupiter.api.Test;
 
 class StatusTextTest {

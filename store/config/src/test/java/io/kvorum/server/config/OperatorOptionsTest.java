@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class OperatorOptionsTest {
   private static final Path LIST =
       Path.of(
-          "../../operator/core/src/main/resources/io/kvorum/operator/desired/server-options.txt");
+          "../../operator/core/src/main/resources/io/kvorum/operator/cluster/member/server-options.txt");
 
   @Test
   void theOperatorKnowsEachFlag() throws IOException {

@@ -1,7 +1,7 @@
 package io.kvorum.operator.console.kubernetes;
 
 import io.kvorum.operator.console.ConsoleServer;
-import io.kvorum.operator.runtime.kubernetes.Installation;
+import io.kvorum.operator.shared.kubernetes.Installation;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.net.PemKeyCertOptions;

@@ -12,7 +12,7 @@ import io.kvorum.client.Credentials;
 import io.kvorum.client.LimitedInput;
 import io.kvorum.client.PasswordFile;
 import io.kvorum.client.SrvRecords;
-import io.kvorum.operator.store.StoreAccess;
+import io.kvorum.operator.shared.grpc.StoreAccess;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.PrintWriter;

@@ -3,7 +3,7 @@ package io.kvorum.operator.runtime.local;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kvorum.files.CheckedFiles;
-import io.kvorum.operator.observe.Observation.DataReport;
+import io.kvorum.operator.cluster.observe.Observation.DataReport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;

@@ -5,7 +5,7 @@ import io.kvorum.operator.console.Caller;
 import io.kvorum.operator.console.ClusterSource;
 import io.kvorum.operator.console.ConsolePermission;
 import io.kvorum.operator.console.ConsoleServer;
-import io.kvorum.operator.desired.ClusterRef;
+import io.kvorum.operator.shared.objects.ClusterRef;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerOptions;
 import java.io.PrintStream;

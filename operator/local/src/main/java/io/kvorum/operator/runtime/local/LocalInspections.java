@@ -2,8 +2,8 @@ package io.kvorum.operator.runtime.local;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.kvorum.operator.observe.Observation.DataReport;
-import io.kvorum.operator.plan.DataVerdict;
+import io.kvorum.operator.cluster.observe.Observation.DataReport;
+import io.kvorum.operator.cluster.plan.DataVerdict;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -2,9 +2,9 @@ package io.kvorum.operator.runtime.local;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.kvorum.operator.event.FatalLine;
-import io.kvorum.operator.observe.Observation.Termination;
-import io.kvorum.operator.plan.DataVerdict;
+import io.kvorum.operator.cluster.observe.Observation.Termination;
+import io.kvorum.operator.cluster.plan.DataVerdict;
+import io.kvorum.operator.shared.status.FatalLine;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

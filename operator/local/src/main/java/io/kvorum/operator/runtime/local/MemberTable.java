@@ -1,8 +1,8 @@
 package io.kvorum.operator.runtime.local;
 
 import io.kvorum.operator.crd.KvorumClusterStatus;
-import io.kvorum.operator.status.TextTable;
-import io.kvorum.operator.store.StoreAdmin.Endpoint;
+import io.kvorum.operator.shared.grpc.StoreAdmin.Endpoint;
+import io.kvorum.operator.shared.status.TextTable;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.kvorum.operator.runtime.local;
 
+import io.kvorum.operator.cluster.member.MemberConfig;
 import io.kvorum.operator.crd.TlsSpec;
-import io.kvorum.operator.desired.MemberConfig;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.SortedMap;

@@ -1,8 +1,8 @@
 package io.kvorum.operator.runtime.local;
 
+import io.kvorum.operator.cluster.member.MemberConfig;
+import io.kvorum.operator.cluster.plan.Action;
 import io.kvorum.operator.crd.KvorumClusterSpec;
-import io.kvorum.operator.desired.MemberConfig;
-import io.kvorum.operator.plan.Action;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

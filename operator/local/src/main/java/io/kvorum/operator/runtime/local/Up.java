@@ -1,13 +1,13 @@
 package io.kvorum.operator.runtime.local;
 
+import io.kvorum.operator.cluster.Planner;
+import io.kvorum.operator.cluster.engine.ClusterEngine;
+import io.kvorum.operator.cluster.state.RefusedWrites;
+import io.kvorum.operator.cluster.status.StatusWriter;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterStatus;
-import io.kvorum.operator.engine.ClusterEngine;
-import io.kvorum.operator.event.PlannedEvent;
-import io.kvorum.operator.plan.RefusedWrites;
-import io.kvorum.operator.plan.rung.Planner;
-import io.kvorum.operator.status.StatusWriter;
-import io.kvorum.operator.store.GrpcStoreAdmin;
+import io.kvorum.operator.shared.grpc.GrpcStoreAdmin;
+import io.kvorum.operator.shared.status.PlannedEvent;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.channels.FileChannel;

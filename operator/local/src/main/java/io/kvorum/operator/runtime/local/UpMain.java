@@ -1,6 +1,6 @@
 package io.kvorum.operator.runtime.local;
 
-import io.kvorum.operator.engine.HaltingProgress;
+import io.kvorum.operator.cluster.engine.HaltingProgress;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;

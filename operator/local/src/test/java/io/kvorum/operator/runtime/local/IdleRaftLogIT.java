@@ -2,9 +2,9 @@ package io.kvorum.operator.runtime.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.observe.StoreState;
-import io.kvorum.operator.store.GrpcUserAdmin;
-import io.kvorum.operator.workload.Account;
+import io.kvorum.operator.shared.grpc.GrpcUserAdmin;
+import io.kvorum.operator.shared.store.Account;
+import io.kvorum.operator.shared.store.StoreState;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.io.TempDir;

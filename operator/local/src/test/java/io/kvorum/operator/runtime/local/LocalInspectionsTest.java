@@ -2,7 +2,7 @@ package io.kvorum.operator.runtime.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.observe.Observation;
+import io.kvorum.operator.cluster.observe.Observation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

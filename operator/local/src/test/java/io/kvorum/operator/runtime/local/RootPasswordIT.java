@@ -3,11 +3,11 @@ package io.kvorum.operator.runtime.local;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.operator.store.GrpcStoreAdmin;
-import io.kvorum.operator.store.StoreAccess;
-import io.kvorum.operator.store.StoreAccess.Login;
-import io.kvorum.operator.store.StoreAdmin.Endpoint;
-import io.kvorum.operator.store.StoreAdmin.StoreException;
+import io.kvorum.operator.shared.grpc.GrpcStoreAdmin;
+import io.kvorum.operator.shared.grpc.StoreAccess;
+import io.kvorum.operator.shared.grpc.StoreAccess.Login;
+import io.kvorum.operator.shared.grpc.StoreAdmin.Endpoint;
+import io.kvorum.operator.shared.grpc.StoreAdmin.StoreException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;

@@ -13,7 +13,7 @@ import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumOperationStatus;
 import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.crd.StandbyStatus.State;
-import io.kvorum.operator.quota.QuotaState;
+import io.kvorum.operator.shared.store.QuotaState;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.protocol.etcdserverpb.SnapshotRequest;
 import io.kvorum.protocol.etcdserverpb.SnapshotResponse;

@@ -2,7 +2,7 @@ package io.kvorum.operator.runtime.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.engine.ClusterEngine;
+import io.kvorum.operator.cluster.engine.ClusterEngine;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;

@@ -3,13 +3,13 @@ package io.kvorum.operator.runtime.local;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.operator.cluster.engine.ClusterEngine;
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.crd.KvorumClusterStatusBuilder;
-import io.kvorum.operator.engine.ClusterEngine;
-import io.kvorum.operator.store.StoreAccess;
-import io.kvorum.operator.store.StoreAdmin;
+import io.kvorum.operator.shared.grpc.StoreAccess;
+import io.kvorum.operator.shared.grpc.StoreAdmin;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;

@@ -1,2 +1,0 @@
-/** Moments that cron expressions name. Pure. */
-package io.kvorum.operator.schedule;

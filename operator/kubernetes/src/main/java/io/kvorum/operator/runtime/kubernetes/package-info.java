@@ -1,2 +1,0 @@
-/** Members as pods, through the Kubernetes API. */
-package io.kvorum.operator.runtime.kubernetes;
