@@ -33,7 +33,7 @@
     <module>store/server</module>
     <module>store/native</module>
     <module>discovery</module>
-    <module>operator/api</module>
+    <module>operator/deprecated-api</module>
     <module>operator/crd</module>
     <module>operator/core</module>
     <module>operator/engine</module>

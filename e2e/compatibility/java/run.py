@@ -311,7 +311,7 @@ def check_repository(repository: Path) -> str:
             jar = repository / f"io/kvorum/kvorum-{name}/{version}/kvorum-{name}-{version}-{kind}.jar"
             assert jar.exists(), f"{jar} is missing"
     with zipfile.ZipFile(repository / f"io/kvorum/kvorum-operator-api/{version}/kvorum-operator-api-{version}.jar") as records:
-        for source in (ROOT / "operator/api/src/main/java/io/kvorum/operator/api").iterdir():
+        for source in (ROOT / "operator/deprecated-api/src/main/java/io/kvorum/operator/api").iterdir():
             marked = b"Ljava/lang/Deprecated;" in records.read(f"io/kvorum/operator/api/{source.stem}.class")
             assert marked or "\npublic " not in source.read_text(), f"{source.stem} is not deprecated"
     return version

@@ -80,7 +80,7 @@ func furtherRows() []row {
 		{"e2e/tools/monitoring/", "dashboard"},
 
 		// The parts of the product.
-		{"discovery/ integrations/ operator/api/ crds/ release/maven.sh checks/api.sh", "api-of-libraries"},
+		{"discovery/ integrations/ operator/deprecated-api/ crds/ release/maven.sh checks/api.sh", "api-of-libraries"},
 		{"operator/console/", "console"},
 		{"docs/ kvorum", "manual"},
 		{"docs/ CHANGELOG.md site/ e2e/tools/site/", "site"},

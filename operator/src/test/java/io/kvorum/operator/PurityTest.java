@@ -25,12 +25,12 @@ import org.junit.jupiter.api.Test;
 /** What decides does no I/O, reads no clock and draws no random numbers; so an observation reproduces every decision. */
 @Tag("exhaustive")
 class PurityTest {
-  /** The model, and all of the module core but for the keys and serial numbers of certificates. */
+  /** The model, and all of the module core but for making certificates and parsing IP addresses. */
   private static final DescribedPredicate<JavaClass> PURE =
       resideInAnyPackage(
               "io.kvorum.operator.crd..", "io.kvorum.operator.shared..", "io.kvorum.operator.cluster..", "io.kvorum.operator.backups..",
               "io.kvorum.operator.users..", "io.kvorum.operator.injection..")
-          .and(resideOutsideOfPackages("..kubernetes..", "..engine..", "..certificates..", "..grpc..", "..runtime.."));
+          .and(resideOutsideOfPackages("..kubernetes..", "..engine..", "..certificates..", "..grpc..", "..runtime..", "..dns.."));
   private static final JavaClasses CLASSES =
       new ClassFileImporter().withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
           .withImportOption(location -> !location.contains("-tests.jar")).importPackages("io.kvorum.operator");

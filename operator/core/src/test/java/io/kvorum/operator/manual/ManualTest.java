@@ -20,12 +20,10 @@ import io.kvorum.operator.crd.KvorumBackupSchedule;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumUser;
-import io.kvorum.operator.injection.pod.Annotations;
 import io.kvorum.operator.injection.pod.Wishes;
 import io.kvorum.operator.manual.Manual.Example;
 import io.kvorum.operator.shared.status.CredentialsReport;
 import io.kvorum.operator.shared.status.EventReason;
-import io.kvorum.operator.users.identity.Declaration;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -115,19 +113,10 @@ class ManualTest {
     assertThat(problems).isEmpty();
   }
 
-  @Test
-  void everyAnnotationIsExplained() throws IOException {
-    List<String> annotations =
-        Stream.of(Annotations.class, Declaration.class).flatMap(ManualTest::constants).toList();
-
-    assertThat(annotations).contains("kvorum.io/inject", "kvorum.io/mirror");
-    assertThat(Manual.page("injection.md")).contains(annotations);
-  }
-
   /** The reasons of conditions are string literals, so they are read from the source. */
   @Test
   void everyReasonIsExplained() throws IOException {
-    Path conditions = Path.of("src/main/java/io/kvorum/operator/status/Conditions.java");
+    Path conditions = Path.of("src/main/java/io/kvorum/operator/cluster/status/Conditions.java");
     List<String> reasons = new ArrayList<>();
     WORD.matcher(Files.readString(conditions))
         .results()

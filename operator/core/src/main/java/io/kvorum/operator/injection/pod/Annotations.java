@@ -26,11 +26,21 @@ public final class Annotations {
     KNOWN.stream()
         .filter(name -> labels.contains(name) && !annotations.containsKey(name))
         .forEach(name -> warnings.add("the label " + name + " is ignored; make it an annotation"));
-    for (Key<List<String>> key : List.of(InjectionKeys.PREFIXES, InjectionKeys.MIRROR, InjectionKeys.REGISTER_METADATA)) {
+    for (Key<List<String>> key :
+        List.of(InjectionKeys.PREFIXES, InjectionKeys.MIRROR, InjectionKeys.REGISTER_METADATA)) {
       key.decode(annotations.getOrDefault(key.name(), "")).orElseThrow().stream()
-          .filter((key.equals(InjectionKeys.REGISTER_METADATA) ? SECOND_PAIR : ODD_PREFIX).asPredicate())
+          .filter(
+              (key.equals(InjectionKeys.REGISTER_METADATA) ? SECOND_PAIR : ODD_PREFIX)
+                  .asPredicate())
           .findFirst()
-          .ifPresent(item -> warnings.add(key + ": \"" + item + "\" is taken literally as one item; separate items only with commas or newlines"));
+          .ifPresent(
+              item ->
+                  warnings.add(
+                      key
+                          + ": \""
+                          + item
+                          + "\" is taken literally as one item; separate items only with commas or"
+                          + " newlines"));
     }
     return warnings;
   }

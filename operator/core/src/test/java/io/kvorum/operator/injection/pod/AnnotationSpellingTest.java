@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.kvorum.operator.crd.KvorumCluster;
-import java.lang.reflect.Field;
+import io.kvorum.operator.shared.keys.InjectionKeys;
+import io.kvorum.operator.shared.keys.Key;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -29,10 +30,10 @@ class AnnotationSpellingTest {
   }
 
   @Test
-  void aRefusalNamesTheMistypedAnnotationAndNoKnownOne() throws IllegalAccessException {
+  void aRefusalNamesTheMistypedAnnotationAndNoKnownOne() {
     Pod pod = InjectedPod.request("kvorum.io/prefix: a/", SPEC);
-    for (Field known : Annotations.class.getFields()) {
-      pod.getMetadata().getAnnotations().put((String) known.get(null), "a/");
+    for (Key<?> known : InjectionKeys.OF_PODS) {
+      pod.getMetadata().getAnnotations().put(known.name(), "a/");
     }
     assertThat(Pods.reasons(Pods.decide(pod, Pods.cluster(""))))
         .filteredOn(reason -> reason.contains("unknown annotation"))
