@@ -162,7 +162,7 @@ final class ChangeRules {
     return String.join(" + ", Collections.nCopies(factor, duration));
   }
 
-  /** A reloadable option reaches all members at once, and none could restart with a wrong value. */
+  /** A member keeps running with a wrong value of a reloadable option, but could not restart. */
   private static void options(JSONSchemaProps spec) {
     add(
         spec,
@@ -177,6 +177,33 @@ final class ChangeRules {
         spec,
         changedOptions("max-learners|max-txn-ops", valueMatches("[1-9][0-9]{0,17}")),
         "config.max-learners and config.max-txn-ops must be positive numbers");
+    add(
+        spec,
+        changedOptions("max-lease-keys", valueMatches("[1-9][0-9]{0,9}")),
+        "config.max-lease-keys must be a positive number");
+    add(
+        spec,
+        changedOptions("fair-share-percent", valueMatches("[1-9][0-9]?|100")),
+        "config.fair-share-percent must be a number from 1 to 100");
+    add(
+        spec,
+        changedOptions(
+            "user-rate-limits",
+            valueMatches("([^,]+= *[1-9][0-9]{0,6} *,)*[^,]+= *[1-9][0-9]{0,6} *")),
+        "config.user-rate-limits must be a list such as alice=100,*=1000");
+    add(
+        spec,
+        changedOptions(
+            "fair-shares|slow-leader-handover",
+            valueMatches("[01tTfF]|[tT]rue|TRUE|[fF]alse|FALSE")),
+        "config.fair-shares and config.slow-leader-handover must be true or false");
+    add(
+        spec,
+        changedOptions(
+            "(experimental-)?warning-(apply|unary-request)-duration|standby-compare-interval",
+            valueMatches("[0-9]{1,18}|" + DURATION)),
+        "config.warning-apply-duration, config.warning-unary-request-duration and"
+            + " config.standby-compare-interval must be durations such as 100ms");
     add(
         spec,
         changedOptions("auth-legacy-access", valueMatches("true|false")),

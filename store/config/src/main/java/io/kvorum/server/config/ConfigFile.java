@@ -49,7 +49,7 @@ final class ConfigFile {
           "allowed-cn", "peer-cert-allowed-cn", "allowed-hostname", "peer-cert-allowed-hostname");
 
   /** Flags that etcd ignores in the file. Its sample has one with a value that the flag refuses. */
-  private static final Set<String> FLAGS_ALONE =
+  static final Set<String> FLAGS_ALONE =
       Set.of("discovery-fallback", "config-file", "version", "v2-deprecation");
 
   /** Aliases can repeat a long text, so the length of the file does not limit that of a list. */

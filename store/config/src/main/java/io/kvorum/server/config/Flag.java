@@ -63,8 +63,10 @@ public record Flag(String name, Kind kind, String defaultValue, Section section,
 
   /** What a flag does in this version. */
   public enum Effect {
-    /** It works as documented. */
+    /** It works as documented, and a change needs a restart. */
     ACTIVE,
+    /** It works as documented, and a reload applies a change. */
+    RELOADABLE,
     /** Accepted because it tunes a mechanism that does not exist here. */
     NO_EFFECT,
     /** Of a former etcd, and without anything that could take its place: giving it refuses the start. */
@@ -74,6 +76,16 @@ public record Flag(String name, Kind kind, String defaultValue, Section section,
   /** The environment variable: ETCD_ and the name in capitals, dashes as underscores. */
   public String environment() {
     return "ETCD_" + name.toUpperCase(Locale.ROOT).replace('-', '_');
+  }
+
+  /** Whether giving it changes what the member does. */
+  public boolean works() {
+    return effect == Effect.ACTIVE || effect == Effect.RELOADABLE;
+  }
+
+  /** An option that has no effect has none after a change either, and counts as reloaded. */
+  boolean isReloadable() {
+    return effect == Effect.RELOADABLE || effect == Effect.NO_EFFECT;
   }
 
   boolean isGate() {

@@ -2,6 +2,7 @@ package io.kvorum.server.config;
 
 import static io.kvorum.server.config.Flag.Effect.ACTIVE;
 import static io.kvorum.server.config.Flag.Effect.NO_EFFECT;
+import static io.kvorum.server.config.Flag.Effect.RELOADABLE;
 import static io.kvorum.server.config.Flag.Effect.REMOVED;
 import static io.kvorum.server.config.Flag.Kind.BOOL;
 import static io.kvorum.server.config.Flag.Kind.DURATION;
@@ -61,7 +62,7 @@ public final class FlagTable {
 
   /** Returns the names that may be suggested in place of a mistyped one. */
   List<String> currentNames() {
-    return flags.values().stream().filter(flag -> flag.section() != HIDDEN || (flag.effect() == ACTIVE && flag.replacement() == null)).map(Flag::name).toList();
+    return flags.values().stream().filter(flag -> flag.section() != HIDDEN || (flag.works() && flag.replacement() == null)).map(Flag::name).toList();
   }
 
   List<Flag> section(Section section) {
@@ -94,11 +95,11 @@ public final class FlagTable {
     add(MEMBER, "max-snapshots", UINT, "5", NO_EFFECT, "Maximum number of snapshot files to retain.");
     add(MEMBER, "max-wals", UINT, "5", ACTIVE, "Maximum number of WAL files to retain once a checkpoint covers them (0 is unlimited).");
     add(MEMBER, "memory-mlock", BOOL, "false", NO_EFFECT, "Keep pages of the database in RAM.");
-    add(MEMBER, "quota-backend-bytes", INT, "0", ACTIVE, "Database size above which writes are refused (0 means 2 GiB, negative means no limit).");
+    add(MEMBER, "quota-backend-bytes", INT, "0", RELOADABLE, "Database size above which writes are refused (0 means 2 GiB, negative means no limit).");
     add(MEMBER, "backend-bbolt-freelist-type", STRING, "map", NO_EFFECT, "Freelist type of bbolt.");
     add(MEMBER, "backend-batch-interval", DURATION, "0s", NO_EFFECT, "Maximum time before a commit of bbolt.");
     add(MEMBER, "backend-batch-limit", INT, "0", NO_EFFECT, "Maximum operations before a commit of bbolt.");
-    add(MEMBER, "max-txn-ops", UINT, "128", ACTIVE, "Maximum number of operations permitted in a transaction.");
+    add(MEMBER, "max-txn-ops", UINT, "128", RELOADABLE, "Maximum number of operations permitted in a transaction.");
     add(MEMBER, "max-request-bytes", UINT, "1572864", ACTIVE, "Maximum client request size in bytes the server will accept.");
     add(MEMBER, "max-concurrent-streams", Kind.UINT32, "4294967295", ACTIVE, "Maximum concurrent streams that each client can open at a time.");
     add(MEMBER, "enable-grpc-gateway", BOOL, "true", ACTIVE, "Enable the JSON gateway.");
@@ -118,7 +119,7 @@ public final class FlagTable {
     add(CLUSTERING, "initial-cluster", STRING, "default=http://localhost:2380", ACTIVE, "Initial cluster configuration for bootstrapping.");
     add(CLUSTERING, "initial-cluster-state", Kind.CLUSTER_STATE, "new", ACTIVE, "'new' when bootstrapping a cluster, 'existing' when joining one.");
     add(CLUSTERING, "initial-cluster-wait-for-all", BOOL, "false", ACTIVE, "Create a new cluster only when all its members run without data, so that lost volumes cannot create a second one.");
-    add(CLUSTERING, "slow-leader-handover", BOOL, "true", ACTIVE, "Hand over leadership if this member's disk or network stays much slower than that of a quorum.");
+    add(CLUSTERING, "slow-leader-handover", BOOL, "true", RELOADABLE, "Hand over leadership if this member's disk or network stays much slower than that of a quorum.");
     add(CLUSTERING, "initial-cluster-token", STRING, "etcd-cluster", ACTIVE, "Token of the cluster during bootstrap.");
     add(CLUSTERING, "advertise-client-urls", URLS, "http://localhost:2379", ACTIVE, "List of this member's client URLs to advertise to the public.");
     add(HIDDEN, "discovery", STRING, "", REMOVED, "Flag of etcd's v2 discovery, which is not supported.");
@@ -139,18 +140,18 @@ public final class FlagTable {
     add(HIDDEN, "discovery-proxy", STRING, "", REMOVED, "Flag of etcd's v2 discovery, which is not supported.");
     add(CLUSTERING, "discovery-srv", STRING, "", ACTIVE, "DNS domain whose SRV records name the members of the new cluster.");
     add(CLUSTERING, "discovery-srv-name", STRING, "", ACTIVE, "Suffix of the SRV service name, as in _etcd-server-SUFFIX._tcp.");
-    add(CLUSTERING, "standby-of", Kind.STRINGS, "", ACTIVE, "Client URLs of an etcd or Kvorum cluster that this cluster follows as a read-only standby.");
-    add(CLUSTERING, "standby-cacert", STRING, "", ACTIVE, "Standby: CA file that verifies the source's certificates.");
-    add(CLUSTERING, "standby-cert", STRING, "", ACTIVE, "Standby: client certificate file for the source.");
-    add(CLUSTERING, "standby-key", STRING, "", ACTIVE, "Standby: key file of that certificate.");
-    add(CLUSTERING, "standby-user", STRING, "", ACTIVE, "Standby: a user of the source with the root role.");
-    add(CLUSTERING, "standby-password-file", STRING, "", ACTIVE, "Standby: file with that user's password.");
-    add(CLUSTERING, "standby-compare-interval", DURATION, StandbyConfig.COMPARE_INTERVAL_DEFAULT, ACTIVE, "Standby: time between comparisons of the hashes (0 means none).");
+    add(CLUSTERING, "standby-of", Kind.STRINGS, "", RELOADABLE, "Client URLs of an etcd or Kvorum cluster that this cluster follows as a read-only standby.");
+    add(CLUSTERING, "standby-cacert", STRING, "", RELOADABLE, "Standby: CA file that verifies the source's certificates.");
+    add(CLUSTERING, "standby-cert", STRING, "", RELOADABLE, "Standby: client certificate file for the source.");
+    add(CLUSTERING, "standby-key", STRING, "", RELOADABLE, "Standby: key file of that certificate.");
+    add(CLUSTERING, "standby-user", STRING, "", RELOADABLE, "Standby: a user of the source with the root role.");
+    add(CLUSTERING, "standby-password-file", STRING, "", RELOADABLE, "Standby: file with that user's password.");
+    add(CLUSTERING, "standby-compare-interval", DURATION, StandbyConfig.COMPARE_INTERVAL_DEFAULT, RELOADABLE, "Standby: time between comparisons of the hashes (0 means none).");
     add(CLUSTERING, "strict-reconfig-check", BOOL, "true", ACTIVE, "Reject reconfiguration requests that would cause quorum loss.");
     add(CLUSTERING, "pre-vote", BOOL, "true", NO_EFFECT, "Run an additional election phase; it is always on.");
-    add(CLUSTERING, "auto-compaction-retention", STRING, "0", ACTIVE, "Auto compaction retention length. 0 means disable auto compaction.");
-    add(CLUSTERING, "auto-compaction-mode", STRING, "periodic", ACTIVE, "Meaning of --auto-compaction-retention: 'periodic' (hours or a duration) or 'revision' (a number of revisions).");
-    add(CLUSTERING, "max-learners", INT, "1", ACTIVE, "Maximum number of learners in the cluster.");
+    add(CLUSTERING, "auto-compaction-retention", STRING, "0", RELOADABLE, "Auto compaction retention length. 0 means disable auto compaction.");
+    add(CLUSTERING, "auto-compaction-mode", STRING, "periodic", RELOADABLE, "Meaning of --auto-compaction-retention: 'periodic' (hours or a duration) or 'revision' (a number of revisions).");
+    add(CLUSTERING, "max-learners", INT, "1", RELOADABLE, "Maximum number of learners in the cluster.");
     add(CLUSTERING, "v2-deprecation", Kind.PHASES, "write-only", NO_EFFECT, "Phase of v2store deprecation; ignored.");
   }
 
@@ -184,21 +185,21 @@ public final class FlagTable {
     add(AUTH, "auth-token", STRING, "simple", ACTIVE, "Type of authentication token and its options ('simple' or 'jwt').");
     add(AUTH, "bcrypt-cost", UINT, "10", ACTIVE, "Cost of the bcrypt algorithm for hashing passwords, 4 to 31.");
     add(AUTH, "auth-token-ttl", UINT, "300", ACTIVE, "TTL (in seconds) of an auth token.");
-    add(AUTH, "auth-legacy-access", BOOL, "false", ACTIVE, "Let everybody make the calls that etcd served without a login before 3.5.28 and 3.6.9, including compaction.");
+    add(AUTH, "auth-legacy-access", BOOL, "false", RELOADABLE, "Let everybody make the calls that etcd served without a login before 3.5.28 and 3.6.9, including compaction.");
   }
 
   private void operation() {
     add(MONITORING, "enable-pprof", BOOL, "false", NO_EFFECT, "Serve profiling data of the Go runtime.");
     add(MONITORING, "metrics", STRING, "basic", ACTIVE, "Level of detail of metrics: basic or extensive.");
-    add(MONITORING, "usage-metrics-prefixes", STRINGS, "", ACTIVE, "Comma-separated key prefixes whose keys and bytes are exported as metrics (at most 1000).");
+    add(MONITORING, "usage-metrics-prefixes", STRINGS, "", RELOADABLE, "Comma-separated key prefixes whose keys and bytes are exported as metrics (at most 1000).");
     add(MONITORING, "listen-metrics-urls", URLS, "", ACTIVE, "List of URLs to listen on for the /metrics and /health endpoints.");
     add(LOGGING, "logger", STRING, "zap", ACTIVE, "Logger of etcd; 'capnslog' is treated as 'zap'.");
     add(LOGGING, "log-outputs", STRINGS, "default", ACTIVE, "Where to log, comma-separated: 'default', 'stderr', 'stdout', 'systemd/journal' or file paths.");
-    add(LOGGING, "log-level", STRING, "info", ACTIVE, "Lowest level that is logged: debug, info, warn, error, panic or fatal.");
+    add(LOGGING, "log-level", STRING, "info", RELOADABLE, "Lowest level that is logged: debug, info, warn, error, panic or fatal.");
     add(LOGGING, "log-format", STRING, "json", ACTIVE, "Format of log lines: json or console.");
     add(LOGGING, "enable-log-rotation", BOOL, "false", ACTIVE, "Rotate the log file; --log-outputs must then be a single path.");
     add(LOGGING, "log-rotation-config-json", STRING, ROTATION, ACTIVE, "Log rotation settings in JSON: size in MB, age in days, number of old files.");
-    add(LOGGING, "warning-unary-request-duration", DURATION, "300ms", ACTIVE, "Duration of a request after which a warning is logged.");
+    add(LOGGING, "warning-unary-request-duration", DURATION, "300ms", RELOADABLE, "Duration of a request after which a warning is logged.");
     add(AUDIT, "audit-log-path", STRING, "", ACTIVE, "Where to write the audit log: a file path, 'stdout' or 'stderr' (empty means no audit log).");
     add(AUDIT, "audit-log-maxsize", UINT, "100", ACTIVE, "Size in MiB at which the audit log file is rotated.");
     add(AUDIT, "audit-log-maxbackup", UINT, "10", ACTIVE, "Number of rotated audit log files to keep (0 keeps all).");
@@ -213,19 +214,19 @@ public final class FlagTable {
 
   private void features() {
     add(FEATURES, "feature-gates", Kind.GATES, "", ACTIVE, "Features to turn on or off, comma-separated: Name=true|false.");
-    add(FEATURES, "corrupt-check-time", DURATION, "0s", ACTIVE, "Time between checks that all members hold the same data (0 means no checks).");
-    add(FEATURES, "compact-hash-check-time", DURATION, "1m0s", ACTIVE, "Time between comparisons of the hashes that members compute at compactions.");
+    add(FEATURES, "corrupt-check-time", DURATION, "0s", RELOADABLE, "Time between checks that all members hold the same data (0 means no checks).");
+    add(FEATURES, "compact-hash-check-time", DURATION, "1m0s", RELOADABLE, "Time between comparisons of the hashes that members compute at compactions.");
     add(FEATURES, "compaction-batch-limit", INT, "1000", NO_EFFECT, "Revisions deleted in each compaction batch.");
     add(FEATURES, "compaction-sleep-interval", DURATION, "10ms", NO_EFFECT, "Sleep between compaction batches.");
     add(FEATURES, "watch-progress-notify-interval", DURATION, "10m0s", ACTIVE, "Time between progress notifications of watches.");
-    add(FEATURES, "fair-shares", BOOL, "false", ACTIVE, "Queue the requests of a busy client, so that it cannot slow down other clients.");
-    add(FEATURES, "max-lease-keys", UINT, AdmissionConfig.DEFAULT_LEASE_KEYS, ACTIVE, "With --fair-shares or a prefix quota: maximum number of keys on one lease.");
-    add(FEATURES, "fair-share-percent", UINT, AdmissionConfig.DEFAULT_PERCENT, ACTIVE, "With --fair-shares: share of time for one client's large requests while others are active.");
-    add(FEATURES, "user-rate-limits", STRING, "", ACTIVE, "Requests per second that users may make on this member, such as alice=100,*=1000.");
+    add(FEATURES, "fair-shares", BOOL, "false", RELOADABLE, "Queue the requests of a busy client, so that it cannot slow down other clients.");
+    add(FEATURES, "max-lease-keys", UINT, AdmissionConfig.DEFAULT_LEASE_KEYS, RELOADABLE, "With --fair-shares or a prefix quota: maximum number of keys on one lease.");
+    add(FEATURES, "fair-share-percent", UINT, AdmissionConfig.DEFAULT_PERCENT, RELOADABLE, "With --fair-shares: share of time for one client's large requests while others are active.");
+    add(FEATURES, "user-rate-limits", STRING, "", RELOADABLE, "Requests per second that users may make on this member, such as alice=100,*=1000.");
     add(FEATURES, "batch-lease-expiries", BOOL, "false", ACTIVE, "Revoke many expired leases in one log entry. Once all members have it, the cluster cannot be rolled back below 0.4.0.");
     add(FEATURES, "feature-level", UINT, "0", ACTIVE, "Feature level to enter once all members support it, which can prevent a rollback (0 means only when a feature needs it).");
     add(FEATURES, "warm-up-time", DURATION, "0s", ACTIVE, "Duration of the JIT warm-up after a start, during which /readyz fails (at most 2m).");
-    add(FEATURES, "warning-apply-duration", DURATION, "100ms", ACTIVE, "Duration of an apply after which a warning is logged.");
+    add(FEATURES, "warning-apply-duration", DURATION, "100ms", RELOADABLE, "Duration of an apply after which a warning is logged.");
     add(FEATURES, "downgrade-check-time", DURATION, "5s", NO_EFFECT, "Time between checks of the downgrade state.");
     add(FEATURES, "bootstrap-defrag-threshold-megabytes", UINT, "0", NO_EFFECT, "Free space in megabytes above which a start defragments the database.");
     add(UNSAFE, "force-new-cluster", BOOL, "false", ACTIVE, "Start a new one-member cluster from the data of this member.");

@@ -20,15 +20,8 @@ import java.util.stream.Collectors;
  * @param given values by name; none of them empty
  */
 public record Options(SortedMap<String, String> given) {
-  /** What a running member can take over. An option that has no effect here has none after a change either, and counts as taken over. */
-  private static final Set<String> RELOADABLE =
-      Set.of(
-          "auto-compaction-mode", "auto-compaction-retention", "compact-hash-check-time", "corrupt-check-time", "log-level", "max-learners",
-          "max-txn-ops", "quota-backend-bytes", "usage-metrics-prefixes", "warning-apply-duration", "warning-unary-request-duration",
-          "auth-legacy-access", "fair-share-percent", "fair-shares", "max-lease-keys", "slow-leader-handover", "user-rate-limits");
-
   /** About the command line itself; and what carries a password, which counts at the first start alone and must not be told. */
-  private static final Set<String> NO_OPTIONS = Set.of("config-file", "version", "discovery-user", "discovery-password");
+  static final Set<String> NO_OPTIONS = Set.of("config-file", "version", "discovery-user", "discovery-password");
 
   private static final String GATES = "feature-gates";
 
@@ -92,10 +85,6 @@ public record Options(SortedMap<String, String> given) {
       }
     }
     return changes;
-  }
-
-  static boolean isReloadable(Flag flag) {
-    return RELOADABLE.contains(flag.name()) || flag.name().startsWith(StandbyConfig.PREFIX) || flag.effect() == Flag.Effect.NO_EFFECT;
   }
 
   Options with(List<Change> changes) {

@@ -18,7 +18,7 @@ public record Reload(ServerConfig config, List<Options.Change> changed, List<Opt
   public static Reload of(ServerConfig running, ServerConfig fresh) {
     FlagTable table = FlagTable.create();
     List<Options.Change> all = running.options().changesTo(fresh.options());
-    List<Options.Change> changed = all.stream().filter(change -> Options.isReloadable(table.get(change.name()))).toList();
+    List<Options.Change> changed = all.stream().filter(change -> table.get(change.name()).isReloadable()).toList();
     List<Options.Change> waiting = all.stream().filter(change -> !changed.contains(change)).toList();
     if (waiting.isEmpty()) {
       return new Reload(fresh, changed, waiting);

@@ -49,7 +49,7 @@ final class Usage {
   private static String flag(Flag flag) {
     String note =
         switch (flag.effect()) {
-          case ACTIVE -> "";
+          case ACTIVE, RELOADABLE -> "";
           case NO_EFFECT -> " (accepted, no effect)";
           case REMOVED -> " (refused)";
         };

@@ -77,7 +77,7 @@ class FlagListTest {
   void a_flag_that_cannot_be_honoured_refuses_the_start_and_every_other_is_taken_in_all_three_ways() throws IOException {
     for (String name : list().keySet()) {
       Flag flag = TABLE.get(name);
-      if (flag.effect() == Flag.Effect.ACTIVE) {
+      if (flag.works()) {
         continue;
       }
       String value = other(flag);
@@ -106,7 +106,7 @@ class FlagListTest {
         continue;
       }
       String row = "\n| `" + flag.name() + "` | ";
-      if (flag.effect() == Flag.Effect.ACTIVE) {
+      if (flag.works()) {
         assertThat(manual[0]).contains(row + defaultInManual(flag) + "| ");
       } else {
         assertThat(manual[0]).doesNotContain(row);

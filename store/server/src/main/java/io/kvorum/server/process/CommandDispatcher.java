@@ -258,7 +258,7 @@ final class CommandDispatcher {
     }
     CommandSpec program = CommandSpec.create().name(name);
     for (Flag flag : FlagTable.create().all().values()) {
-      if (flag.effect() == Flag.Effect.ACTIVE && flag.section() != Flag.Section.HIDDEN) {
+      if (flag.works() && flag.section() != Flag.Section.HIDDEN) {
         program.addOption(OptionSpec.builder("--" + flag.name()).build());
       }
     }

@@ -8,7 +8,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -20,21 +19,10 @@ import java.util.stream.Collectors;
  */
 public final class ConfigOptions {
   /**
-   * Lists each flag's name, its type and, for a deprecated name, the current name or feature gate.
-   * A test of the server keeps the file equal to the server's own table.
+   * Lists each flag's name, its type, its {@link Change}, and its current name or feature gate. A
+   * test of the server generates the file from the server's own table.
    */
   private static final String RESOURCE = "server-options.txt";
-
-  /**
-   * These flags concern the command line itself, or etcd's discovery login, which the server does
-   * not use.
-   */
-  private static final Set<String> NOT_OPTIONS =
-      Set.of("config-file", "version", "discovery-user", "discovery-password");
-
-  /** The server accepts these as flags, but ignores them in a configuration file. */
-  private static final Set<String> COMMAND_LINE_ONLY =
-      Set.of("discovery-fallback", "v2-deprecation");
 
   private static final String GATES = "feature-gates";
   private static final Map<String, Boolean> BOOLEANS =
@@ -55,12 +43,22 @@ public final class ConfigOptions {
 
   private ConfigOptions() {}
 
+  /** What a member needs when an option changes in its file. */
+  private enum Change {
+    RESTART,
+    RELOAD,
+    /** The server accepts it as a flag, but ignores it in a configuration file. */
+    IGNORED_IN_FILE,
+    /** It concerns the command line itself, or a feature of etcd that the server does not have. */
+    NO_OPTION
+  }
+
   /**
    * An option of the server.
    *
    * @param currentName names a feature gate if it begins with a capital letter
    */
-  private record Option(String kind, String currentName) {
+  private record Option(String kind, Change change, String currentName) {
     boolean gate() {
       return Character.isUpperCase(currentName.charAt(0));
     }
@@ -71,7 +69,7 @@ public final class ConfigOptions {
       Map<String, Option> known = new HashMap<>();
       for (String line : new String(list.readAllBytes(), StandardCharsets.UTF_8).lines().toList()) {
         String[] words = line.split(" ");
-        known.put(words[0], new Option(words[1], words.length > 2 ? words[2] : words[0]));
+        known.put(words[0], new Option(words[1], Change.valueOf(words[2]), words[3]));
       }
       // etcd's file spells this one differently from its flag.
       known.put("experimental-snapshot-catch-up-entries", known.get("snapshot-catchup-entries"));
@@ -88,14 +86,23 @@ public final class ConfigOptions {
   }
 
   private static boolean isOption(String name) {
-    Option option = KNOWN.get(name);
-    return option != null && !option.kind().equals("IGNORED") && !NOT_OPTIONS.contains(name);
+    return change(name) != Change.NO_OPTION;
+  }
+
+  private static Change change(String name) {
+    return KNOWN.containsKey(name) ? KNOWN.get(name).change() : Change.NO_OPTION;
+  }
+
+  /** Whether a running member takes a new value of this option without a restart. */
+  public static boolean isReloadable(String name) {
+    return change(name) == Change.RELOAD || change(name) == Change.IGNORED_IN_FILE;
   }
 
   /** Removes the options that a member ignores in its file and therefore omits from its hash. */
   public static Map<String, String> effective(Map<String, String> config) {
     Map<String, String> left = new TreeMap<>(config);
-    left.keySet().removeIf(name -> !isOption(name.strip()) || COMMAND_LINE_ONLY.contains(name));
+    left.keySet()
+        .removeIf(name -> !isOption(name.strip()) || change(name) == Change.IGNORED_IN_FILE);
     return left;
   }
 
@@ -136,7 +143,7 @@ public final class ConfigOptions {
     Map<String, String> effective = effective(config);
     effective.forEach(
         (name, value) -> {
-          Option option = KNOWN.getOrDefault(name, new Option("", name));
+          Option option = KNOWN.getOrDefault(name, new Option("", Change.NO_OPTION, name));
           if (option.kind().equals("BOOL") && BOOLEANS.containsKey(value)) {
             if (option.gate()) {
               gates.put(option.currentName(), BOOLEANS.get(value));

@@ -7,18 +7,33 @@ import io.kvorum.operator.crd.TlsSpec;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
 
 /** The configuration of one member: what the specification asks for, at the place where the member runs. */
 public final class MemberConfig {
 
-  /** Options that a running member takes over from its file on Admin.Reload; the value of any other waits for a restart. */
-  public static final Set<String> RELOADABLE =
+  /** The fields of the spec that stand for options. A field takes precedence over {@code spec.config}. */
+  private static final List<Field> FIELDS =
+      List.of(
+          new Field("quotaBytes", "quota-backend-bytes", KvorumClusterSpec::quotaBytes),
+          new Field("autoCompaction", "auto-compaction-mode", spec -> spec.autoCompaction() == null ? null : spec.autoCompaction().mode().name().toLowerCase(Locale.ROOT)),
+          new Field("autoCompaction", "auto-compaction-retention", spec -> spec.autoCompaction() == null ? null : spec.autoCompaction().serverRetention()),
+          new Field("heartbeatInterval", "heartbeat-interval", spec -> millis(spec.heartbeatInterval())),
+          new Field("electionTimeout", "election-timeout", spec -> millis(spec.electionTimeout())));
+
+  /** The only options that operators before 0.8.0 left out of their hashes. This list never changes. */
+  private static final Set<String> FORMERLY_RELOADED =
       Set.of(
           "auto-compaction-mode", "auto-compaction-retention", "compact-hash-check-time", "corrupt-check-time", "log-level", "max-learners",
-          "max-txn-ops", "quota-backend-bytes", "auth-legacy-access");
+          "max-txn-ops", "quota-backend-bytes");
+
+  /** @param value returns null if the field is not set */
+  private record Field(String name, String option, Function<KvorumClusterSpec, Object> value) {}
 
   private MemberConfig() {}
 
@@ -75,9 +90,18 @@ public final class MemberConfig {
 
   /** The part of the options that all members share and that only a restart changes: what of them a pod template's hash covers. */
   public static String restartHash(KvorumClusterSpec spec) {
+    return hashWithout(spec, ConfigOptions::isReloadable);
+  }
+
+  /** The same hash as operators before 0.8.0 computed it. */
+  public static String formerRestartHash(KvorumClusterSpec spec) {
+    return hashWithout(spec, FORMERLY_RELOADED::contains);
+  }
+
+  private static String hashWithout(KvorumClusterSpec spec, Predicate<String> reloadable) {
     // As they are written: whoever keeps a former name keeps the members that run with it.
     SortedMap<String, String> values = new TreeMap<>(common(spec, spec.config()));
-    values.keySet().removeAll(RELOADABLE);
+    values.keySet().removeIf(reloadable);
     values.put("tls", spec.tls().client().on() + "," + spec.tls().client().clientAuth() + "," + spec.tls().peer().on());
     return new ServerOptions(values).hash();
   }
@@ -89,22 +113,17 @@ public final class MemberConfig {
 
   private static Map<String, String> common(KvorumClusterSpec spec, Map<String, String> config) {
     Map<String, String> values = new TreeMap<>(config);
-    if (spec.quotaBytes() != null) {
-      values.put("quota-backend-bytes", Long.toString(spec.quotaBytes()));
-    }
-    if (spec.autoCompaction() != null) {
-      values.put("auto-compaction-mode", spec.autoCompaction().mode().name().toLowerCase(Locale.ROOT));
-      values.put("auto-compaction-retention", spec.autoCompaction().serverRetention());
-    }
-    millis(values, "heartbeat-interval", spec.heartbeatInterval());
-    millis(values, "election-timeout", spec.electionTimeout());
+    FIELDS.forEach(field -> Optional.ofNullable(field.value().apply(spec)).ifPresent(value -> values.put(field.option(), value.toString())));
     return values;
   }
 
-  private static void millis(Map<String, String> values, String name, String duration) {
-    if (duration != null && !duration.isEmpty()) {
-      values.put(name, Long.toString(Api.duration(duration).toMillis()));
-    }
+  /** The names of the fields that stand for options. */
+  public static List<String> fields() {
+    return FIELDS.stream().map(Field::name).distinct().toList();
+  }
+
+  private static Long millis(String duration) {
+    return duration == null || duration.isEmpty() ? null : Api.duration(duration).toMillis();
   }
 
   private static void tls(Map<String, String> values, TlsSpec.Plane plane, String prefix, String directory, boolean clientAuth) {

@@ -28,18 +28,11 @@ import java.util.stream.Stream;
  */
 public record Revision(Map<String, Object> spec, String image) {
   private static final List<String> FIELDS =
-      List.of(
-          "version",
-          "image",
-          "resources",
-          "config",
-          "quotaBytes",
-          "autoCompaction",
-          "heartbeatInterval",
-          "electionTimeout",
-          "jvmOptions",
-          "podTemplate",
-          "spread");
+      Stream.concat(
+              Stream.of(
+                  "version", "image", "resources", "config", "jvmOptions", "podTemplate", "spread"),
+              MemberConfig.fields().stream())
+          .toList();
   private static final int ID_LENGTH = 12;
 
   /** A cluster and the defaults from which its pods are built. */

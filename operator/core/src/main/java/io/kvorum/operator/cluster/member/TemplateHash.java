@@ -11,6 +11,7 @@ import io.kvorum.operator.crd.TlsSpec;
 import io.kvorum.operator.shared.objects.Defaults;
 import io.kvorum.operator.shared.objects.Digest;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Tells whether a pod is of the present template. It covers the wishes that a member consumes, not the pod that they lead to: an operator of another version
@@ -28,7 +29,7 @@ public final class TemplateHash {
 
   /** The hash that an up-to-date member's pod carries. */
   public static String of(KvorumCluster cluster, Defaults defaults) {
-    return hash(cluster, defaults, false);
+    return hash(cluster, defaults, MemberConfig.restartHash(cluster.getSpec()), false);
   }
 
   /**
@@ -36,16 +37,31 @@ public final class TemplateHash {
    * long as the spec names that Secret.
    */
   public static String normalized(String recorded, KvorumCluster cluster, Defaults defaults) {
-    return recorded.equals(hash(cluster, defaults, true)) ? of(cluster, defaults) : recorded;
+    String upgraded = upgraded(recorded, cluster, defaults);
+    return upgraded.equals(hash(cluster, defaults, MemberConfig.restartHash(cluster.getSpec()), true)) ? of(cluster, defaults) : upgraded;
   }
 
-  private static String hash(KvorumCluster cluster, Defaults defaults, boolean directMounts) {
+  /**
+   * Returns what a pod of this spec should record in place of a hash from before 0.8.0, which covers some reloadable options. Any other hash is returned
+   * unchanged.
+   */
+  public static String upgraded(String recorded, KvorumCluster cluster, Defaults defaults) {
+    String former = MemberConfig.formerRestartHash(cluster.getSpec());
+    String present = MemberConfig.restartHash(cluster.getSpec());
+    return Stream.of(false, true)
+        .filter(directMounts -> !former.equals(present) && recorded.equals(hash(cluster, defaults, former, directMounts)))
+        .map(directMounts -> hash(cluster, defaults, present, directMounts))
+        .findFirst()
+        .orElse(recorded);
+  }
+
+  private static String hash(KvorumCluster cluster, Defaults defaults, String options, boolean directMounts) {
     KvorumClusterSpec spec = cluster.getSpec();
     PodTemplate pod = spec.podTemplate();
     TreeMap<String, Object> wishes = new TreeMap<>();
     wishes.put("template", TEMPLATE);
     wishes.put("image", MemberPod.image(cluster, defaults));
-    wishes.put("options", MemberConfig.restartHash(spec));
+    wishes.put("options", options);
     wishes.put("jvmOptions", spec.jvmOptions());
     wishes.put("tls", plane(spec.tls().client(), directMounts) + "/" + plane(spec.tls().peer(), directMounts));
     putPresent(wishes, "resources", spec.resources());

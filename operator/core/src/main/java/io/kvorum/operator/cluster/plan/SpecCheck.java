@@ -107,7 +107,8 @@ public final class SpecCheck {
     return ConfigOptions.problem(ConfigOptions.effective(spec.config())).isEmpty();
   }
 
-  private static boolean reserved(String option) {
+  /** Whether the operator sets this option itself. */
+  public static boolean reserved(String option) {
     for (String start : RESERVED_STARTS) {
       if (option.startsWith(start)) {
         return true;

@@ -183,7 +183,8 @@ public final class KubernetesRuntime implements ClusterRuntime {
     access = certificates.access(cluster);
     rollouts.observe(cluster, members, pods);
     revisions = new KubernetesRevisions(client, writes, cluster, members, pods, rollouts.defaults());
-    List<PodState> podStates = pods.stream().map(pod -> PullSettings.outdatedIfCorrected(pod, effective(pod.getMetadata().getName()).cluster(), rollouts.defaults()))
+    List<PodState> podStates = pods.stream().map(revisions::withPresentHash)
+        .map(pod -> PullSettings.outdatedIfCorrected(pod, effective(pod.getMetadata().getName()).cluster(), rollouts.defaults()))
         .map(pod -> Surroundings.pod(pod, rollouts.templateHash(cluster, pod))).toList();
     seenClaims = reader.claims(cluster, members);
     String template = TemplateHash.of(cluster, rollouts.defaults());

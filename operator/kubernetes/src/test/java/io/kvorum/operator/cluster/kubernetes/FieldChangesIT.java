@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.kvorum.operator.cluster.member.MemberConfig;
+import io.kvorum.operator.cluster.member.ConfigOptions;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.fields.FieldChange;
 import io.kvorum.operator.fields.FieldChanges;
@@ -13,11 +13,13 @@ import io.kvorum.operator.shared.kubernetes.ApiServerFixture;
 import io.kvorum.operator.shared.kubernetes.RawResources;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -70,17 +72,32 @@ class FieldChangesIT extends ApiServerFixture {
   }
 
   @Test
-  void everyReloadableOptionHasItsValueChecked() {
+  void everyReloadableOptionHasItsValueChecked() throws IOException {
     RawResources clusters = resources("KvorumCluster");
     ObjectNode before =
         clusters.create(
             Serialization.unmarshal("version: 0.4.0\nstorage: {size: 1Gi}", JsonNode.class));
-    for (String option : MemberConfig.RELOADABLE) {
+    List<String> options = reloadableOptions();
+    assertThat(options).contains("user-rate-limits", "log-level");
+    for (String option : options) {
       ObjectNode after = before.deepCopy();
       after.withObject("/spec/config").put(option, "wrong");
       assertThat(RawResources.rejection(() -> clusters.tryUpdate(after)))
           .as("a rule for %s in ChangeRules", option)
           .isPresent();
     }
+  }
+
+  /** Returns those that the manual names, except for one that takes any text. */
+  private static List<String> reloadableOptions() throws IOException {
+    String manual = Files.readString(Path.of("../../docs/configuration.md"));
+    String list =
+        manual.split("\n## Change options without a restart\n")[1].split("\nAll other options")[0];
+    return Pattern.compile("`([a-z-]+)`")
+        .matcher(list)
+        .results()
+        .map(found -> found.group(1))
+        .filter(name -> ConfigOptions.isReloadable(name) && !name.equals("usage-metrics-prefixes"))
+        .toList();
   }
 }

@@ -16,6 +16,7 @@ import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.cluster.desired.Storage;
+import io.kvorum.operator.cluster.engine.RevisionStore;
 import io.kvorum.operator.cluster.kubernetes.volume.ClaimCopies;
 import io.kvorum.operator.cluster.member.RevisionRecord;
 import io.kvorum.operator.cluster.observe.Observation;
@@ -223,6 +224,26 @@ class KubernetesRuntimeIT extends ApiServerFixture {
     assertThat(after).isNotEqualTo(before);
     assertThat(recognised(after, Set.of()).configHash()).isEqualTo(facts.configHash());
     assertThat(recognised(before, Set.of()).configHash()).isNotEqualTo(facts.configHash());
+  }
+
+  @Test
+  void aPodOfAnEarlierOperatorSurvivesChangesOfAnOptionThatItsHashCovered() {
+    apply("auth: {enabled: true}, config: {user-rate-limits: 'alice=1'}");
+    pass();
+    start();
+    runtime.surroundings();
+    RevisionStore revisions = runtime.revisions().orElseThrow();
+    revisions.write(RevisionRecord.first(runtime.surroundings().cluster(), revisions.wanted()));
+    // The operator of 0.7.0 has computed this hash for the same spec.
+    client.resource(pod()).edit(pod -> pod.edit().editMetadata().addToAnnotations(ClusterKeys.TEMPLATE_HASH.name(), "703dce41e64c3690").endMetadata().build());
+
+    for (String limit : List.of("alice=2", "alice=3")) {
+      apply("auth: {enabled: true}, config: {user-rate-limits: '" + limit + "'}");
+      Observation seen = runtime.surroundings();
+      assertThat(seen.pods().getFirst().templateHash()).as(limit).isEqualTo(seen.facts().templateHash());
+      revisions = runtime.revisions().orElseThrow();
+      revisions.write(revisions.read().orElseThrow().withServed(revisions.wanted()));
+    }
   }
 
   @Test

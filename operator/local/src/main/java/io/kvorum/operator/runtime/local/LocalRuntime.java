@@ -89,6 +89,8 @@ public final class LocalRuntime implements ClusterRuntime {
       KvorumCluster cluster = state.cluster();
       certificates.read(cluster);
       access = certificates.access(cluster);
+      // Releases before 0.8.0 recorded another hash for the same spec.
+      processes.replaceHash(templateHash(cluster, MemberConfig.formerRestartHash(cluster.getSpec())), templateHash(cluster));
       List<Observation.PodState> pods = new ArrayList<>();
       for (ProcessRecord record : processes.all()) {
         pods.add(pod(record));
@@ -131,9 +133,12 @@ public final class LocalRuntime implements ClusterRuntime {
         templateHash(cluster), true, MemberConfig.sharedHash(cluster.getSpec()), true, certificates.missing(cluster), certificates(), true, 0);
   }
 
-  private String templateHash(KvorumCluster cluster) {
-    return Digest.sha256(
-        cluster.acceptedVersion() + "\n" + String.join(" ", cluster.getSpec().jvmOptions()) + "\n" + MemberConfig.restartHash(cluster.getSpec()));
+  private static String templateHash(KvorumCluster cluster) {
+    return templateHash(cluster, MemberConfig.restartHash(cluster.getSpec()));
+  }
+
+  private static String templateHash(KvorumCluster cluster, String options) {
+    return Digest.sha256(cluster.acceptedVersion() + "\n" + String.join(" ", cluster.getSpec().jvmOptions()) + "\n" + options);
   }
 
   /** A member's own hash counts its names and places; equal to what its file has now, it stands for the hash that the specification asks for. */
@@ -193,7 +198,8 @@ public final class LocalRuntime implements ClusterRuntime {
   }
 
   private void writeConfig(ProcessRecord record) throws IOException {
-    String text = options(record).file();
+    // Without the end marker, a member would take a file that has lost its last options for a half-written one.
+    String text = options(record).file() + "...\n";
     Path file = places.configFile(record.member());
     if (!Files.exists(file) || !StateFile.read(file).equals(text)) {
       Processes.replace(file, text);

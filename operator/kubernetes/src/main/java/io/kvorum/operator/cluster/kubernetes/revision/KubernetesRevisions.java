@@ -116,11 +116,39 @@ public final class KubernetesRevisions implements RevisionStore {
 
   @Override
   public void write(RevisionRecord decided) {
+    // Once another revision has served, nothing would tell what an earlier hash stood for.
+    for (Pod pod : pods) {
+      String hash = ClusterKeys.TEMPLATE_HASH.text(withPresentHash(pod));
+      if (!hash.equals(ClusterKeys.TEMPLATE_HASH.text(pod))) {
+        RefusedException.tolerate(
+            () -> writes.annotate(pod, Map.of(ClusterKeys.TEMPLATE_HASH.name(), hash)));
+      }
+    }
     RevisionRecord next = decided.notingPullSecrets(defaults);
     String text = next.text();
     members.forEach(member -> annotate(member, text));
     annotate(cluster, text);
     record = Optional.of(next);
+  }
+
+  /**
+   * Returns the pod with the template hash that this release would have given it. The revision that
+   * served counts too, because the spec may have changed since the pod was created.
+   */
+  public Pod withPresentHash(Pod pod) {
+    String recorded = ClusterKeys.TEMPLATE_HASH.text(pod);
+    String hash = TemplateHash.upgraded(recorded, cluster, defaults);
+    if (record.isPresent()) {
+      Effective served = record.get().served().applyTo(cluster, defaults);
+      hash = TemplateHash.upgraded(hash, served.cluster(), served.defaults());
+    }
+    return hash.equals(recorded)
+        ? pod
+        : pod.edit()
+            .editMetadata()
+            .addToAnnotations(ClusterKeys.TEMPLATE_HASH.name(), hash)
+            .endMetadata()
+            .build();
   }
 
   /** The object gets its new resourceVersion, because this reconcile still writes its status. */

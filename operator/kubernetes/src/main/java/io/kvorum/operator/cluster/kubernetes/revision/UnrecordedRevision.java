@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.kvorum.operator.cluster.kubernetes.state.Surroundings;
 import io.kvorum.operator.cluster.member.AuthAtStart;
+import io.kvorum.operator.cluster.member.MemberConfig;
 import io.kvorum.operator.cluster.member.MemberPod;
 import io.kvorum.operator.cluster.member.Revision;
 import io.kvorum.operator.cluster.member.TemplateHash;
@@ -86,7 +87,7 @@ record UnrecordedRevision(
             container.getEnv().stream()
                 .filter(variable -> !variable.getName().equals(AuthAtStart.VARIABLE))
                 .toList());
-    spec.remove(List.of("quotaBytes", "autoCompaction", "heartbeatInterval", "electionTimeout"));
+    spec.remove(MemberConfig.fields());
     ObjectNode config = spec.putObject("config");
     OPTION
         .matcher(configFile.apply(pod.getMetadata().getName()))
