@@ -42,6 +42,9 @@ spec:
         - "--destination=/backup/shop/kv"
         - "--id=nightly-1-77"
         - "--result-file=/dev/termination-log"
+        env:
+        - name: "KVORUM_PROGRESS_JSON"
+          value: "true"
         image: "kvorum:1.2.3"
         imagePullPolicy: "IfNotPresent"
         name: "kvorum"

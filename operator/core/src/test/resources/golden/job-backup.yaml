@@ -69,6 +69,8 @@ spec:
               key: "AWS_SESSION_TOKEN"
               name: "s3-key"
               optional: true
+        - name: "KVORUM_PROGRESS_JSON"
+          value: "true"
         image: "store/kvorum:1.2.3"
         imagePullPolicy: "Never"
         name: "kvorum"

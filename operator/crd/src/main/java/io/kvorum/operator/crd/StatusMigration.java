@@ -33,11 +33,6 @@ public final class StatusMigration {
     return status.condition(KvorumBackupStatus.SERVICE_ACCOUNT).map(Condition::message).orElse("");
   }
 
-  public static String progress(KvorumBackupStatus status) {
-    String amount = status.message().split(",", 2)[0];
-    return amount.matches("[a-z ]+: [0-9.]+ [kMGTP]?B.*") ? amount : "";
-  }
-
   private static Optional<Matcher> find(Pattern pattern, Optional<Condition> condition) {
     return condition.map(one -> pattern.matcher(one.message())).filter(Matcher::find);
   }

@@ -21,6 +21,7 @@ public final class Progress {
   private final String what;
   private final LongSupplier nanoTime;
   private final long intervalNanos;
+  private final boolean json;
   private final long started;
   private long total;
   private long told;
@@ -32,16 +33,18 @@ public final class Progress {
    * @param total bytes, 0 when not known
    */
   public Progress(PrintStream out, String what, long total, LongSupplier nanoTime) {
-    this(out, what, total, nanoTime, INTERVAL_NANOS);
+    this(out, what, total, nanoTime, INTERVAL_NANOS, false);
   }
 
-  /** As the constructor; with a line in ten seconds when nobody looks at a terminal. */
+  /** As the constructor; with a line in ten seconds when nobody looks at a terminal. The operator's Jobs ask for lines of JSON. */
   public static Progress unattended(PrintStream out, String what, long total, LongSupplier nanoTime) {
     Console console = System.console();
-    return new Progress(out, what, total, nanoTime, console != null && console.isTerminal() ? INTERVAL_NANOS : QUIET_INTERVAL_NANOS);
+    boolean json = "true".equals(System.getenv("KVORUM_PROGRESS_JSON"));
+    return new Progress(out, what, total, nanoTime, console != null && console.isTerminal() ? INTERVAL_NANOS : QUIET_INTERVAL_NANOS, json);
   }
 
-  private Progress(PrintStream out, String what, long total, LongSupplier nanoTime, long intervalNanos) {
+  Progress(PrintStream out, String what, long total, LongSupplier nanoTime, long intervalNanos, boolean json) {
+    this.json = json;
     this.intervalNanos = intervalNanos;
     this.out = out;
     this.what = what;
@@ -72,8 +75,13 @@ public final class Progress {
       told = now;
       double rate = done / ((now - started) / NANOS_PER_SECOND);
       String left = total > done && rate > 0 ? ", " + duration(Math.round((total - done) / rate)) + " left" : "";
-      out.println(what + ": " + size(done) + (total > 0 ? " of " + size(total) : "") + ", " + size(rate) + "/s" + left);
+      print(what + ": " + size(done) + (total > 0 ? " of " + size(total) : ""), ", " + size(rate) + "/s" + left);
     }
+  }
+
+  /** No part needs escaping, because none comes from a user. */
+  private void print(String amount, String rate) {
+    out.println(json ? "{\"progress\":{\"amount\":\"" + amount + "\",\"text\":\"" + amount + rate + "\"}}" : amount + rate);
   }
 
   private static String duration(long seconds) {
@@ -83,7 +91,7 @@ public final class Progress {
   /** The work is over. */
   public synchronized void end() {
     double seconds = (nanoTime.getAsLong() - started) / NANOS_PER_SECOND;
-    out.println(what + ": " + size(done) + " in " + String.format(Locale.ROOT, "%.1f", seconds) + " s");
+    print(what + ": " + size(done) + " in " + String.format(Locale.ROOT, "%.1f", seconds) + " s", "");
   }
 
   public static String size(double bytes) {

@@ -47,4 +47,11 @@ class ProgressTest {
     assertThat(lines(Progress.unattended(out, "log", 0, now::get), 1, 10))
         .containsExactly("log: 1.0 MB, 100.0 kB/s", "log: 1.0 MB in 10.0 s");
   }
+
+  @Test
+  void a_line_of_json_has_the_amount_in_a_field_of_its_own() {
+    assertThat(lines(new Progress(out, "log", 0, now::get, 1, true), 1, 10))
+        .startsWith(
+            "{\"progress\":{\"amount\":\"log: 1.0 MB\",\"text\":\"log: 1.0 MB, 100.0 kB/s\"}}");
+  }
 }

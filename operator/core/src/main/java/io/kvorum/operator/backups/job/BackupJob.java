@@ -243,6 +243,9 @@ public final class BackupJob {
     // Options of the runtime are made for the memory of a member.
     List<EnvVar> environment = new ArrayList<>(work.resources() == null ? cluster.getSpec().podTemplate().extraEnv() : MemberPod.environment(cluster.getSpec()));
     environment.addAll(run.storage().environment());
+    if (work.kind() == Kind.BACKUP || work.kind() == Kind.VERIFY) {
+      environment.add(new EnvVar("KVORUM_PROGRESS_JSON", "true", null));
+    }
     if (work.kind() == Kind.BACKUP && cluster.getSpec().backup() != null && cluster.getSpec().backup().wantsCompression()) {
       // Older images would refuse the option.
       environment.add(new EnvVar("KVORUM_BACKUP_COMPRESS", "true", null));

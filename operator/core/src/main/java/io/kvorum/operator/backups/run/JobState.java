@@ -3,7 +3,6 @@ package io.kvorum.operator.backups.run;
 import io.kvorum.operator.backups.catalog.JobResult;
 import io.kvorum.operator.backups.job.BackupJob;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * A Job of one backup, as it was seen.
@@ -12,24 +11,23 @@ import java.util.regex.Pattern;
  * @param message why its pod does not run, how far it is, or the end of its log; empty when there is nothing to say
  * @param lingers its command has ended, but an injected sidecar keeps its pod running
  * @param output of a Job that has listed a repository or deleted from it: all that it printed, or the end of that
+ * @param amount how much a running Job has processed, without a rate; empty if that is not known
  */
-public record JobState(String name, BackupJob.Kind kind, Phase phase, Optional<JobResult> result, String message, boolean lingers, String output) {
-  /** A line in which a command says how far it is, such as {@code segments: 1.2 GB of 4.0 GB, 80.0 MB/s, 35 s left}. */
-  private static final Pattern PROGRESS = Pattern.compile("[a-z][a-z ]{0,31}: [0-9.]{1,8} [kMGTP]?B[ ,][ ,./%()0-9A-Za-z]{1,100}");
-
+public record JobState(String name, BackupJob.Kind kind, Phase phase, Optional<JobResult> result, String message, boolean lingers, String output, String amount) {
   /** A Job without a sidecar and without output. */
   public JobState(String name, BackupJob.Kind kind, Phase phase, Optional<JobResult> result, String message) {
     this(name, kind, phase, result, message, false, "");
   }
 
-  /** Returns whether this is a line in which a command reports its progress. */
-  public static boolean isProgress(String line) {
-    return PROGRESS.matcher(line).matches();
+  /** A Job that reports no progress. */
+  public JobState(String name, BackupJob.Kind kind, Phase phase, Optional<JobResult> result, String message, boolean lingers, String output) {
+    this(name, kind, phase, result, message, lingers, output, "");
   }
 
-  /** Returns the progress line of a running Job's log without its rate. */
-  String amount() {
-    return message.split(",", 2)[0];
+  /** Returns this running Job with the last progress in its log. Nothing else of a log is shown: more people may read a status. */
+  public JobState withProgress(String log) {
+    JobProgress last = JobProgress.last(log);
+    return new JobState(name, kind, phase, result, last.text(), false, "", last.amount());
   }
 
   /** Where a Job is in its life. */

@@ -21,7 +21,7 @@ import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.Sizes;
-import io.kvorum.operator.crd.StatusMigration;
+import io.kvorum.operator.shared.keys.BackupKeys;
 import io.kvorum.operator.shared.objects.BackupStorage;
 import io.kvorum.operator.shared.status.EventReason;
 import io.kvorum.operator.shared.status.PlannedEvent;
@@ -57,6 +57,7 @@ final class Pass {
   Duration requeue = IDLE;
   private final List<PlannedEvent> events = new ArrayList<>();
   private Optional<BackupAction> action = Optional.empty();
+  private String amount = "";
 
   /** @param known the status that the pass starts from */
   Pass(BackupObservation seen, KvorumBackupStatus known) {
@@ -74,7 +75,7 @@ final class Pass {
       status.serviceAccountName(status.build().jobServiceAccount());
     }
     status.conditions(readiness(status.build()).addTo(status.conditions(), status.observedGeneration(), at));
-    return new BackupPlan(status.message(cut(status.message())).build(), action, events, requeue);
+    return new BackupPlan(status.message(cut(status.message())).build(), action, events, requeue, amount);
   }
 
   /** A backup is ready when it is stored, and verified if its spec asks for that. */
@@ -198,10 +199,9 @@ final class Pass {
       heartbeat();
       return;
     }
-    KvorumBackupStatus known = seen.backup().known();
-    String before = known.progress() == null ? StatusMigration.progress(known) : known.progress();
+    String before = BackupKeys.PROGRESS.text(seen.backup());
     // Without an amount, the log could not be read this time.
-    String amount = job.amount().isEmpty() ? before : job.amount();
+    amount = job.amount().isEmpty() ? before : job.amount();
     status.progress(amount.isEmpty() ? null : amount);
     if (!job.message().isEmpty() || before.isEmpty()) {
       if (!amount.equals(before) || (before.isEmpty() && !status.message().isEmpty())) {

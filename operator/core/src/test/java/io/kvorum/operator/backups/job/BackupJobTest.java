@@ -122,7 +122,7 @@ class BackupJobTest {
     for (boolean compress : List.of(true, false)) {
       Job job = backup(Examples.cluster("  backup: {compress: " + compress + "}\n"), storage(PVC), KvorumBackupSpec.Type.FULL, 0);
       assertThat(container(job).getEnv().stream().map(variable -> variable.getName() + "=" + variable.getValue()))
-          .isEqualTo(compress ? List.of("KVORUM_BACKUP_COMPRESS=true") : List.of());
+          .isEqualTo(compress ? List.of("KVORUM_PROGRESS_JSON=true", "KVORUM_BACKUP_COMPRESS=true") : List.of("KVORUM_PROGRESS_JSON=true"));
     }
   }
 

@@ -38,7 +38,15 @@ class OlderPluginsTest {
         .get("b")
         .replaceAll(
             (name, job) ->
-                new JobState(name, job.kind(), JobState.Phase.RUNNING, Optional.empty(), amount));
+                new JobState(
+                    name,
+                    job.kind(),
+                    JobState.Phase.RUNNING,
+                    Optional.empty(),
+                    amount,
+                    false,
+                    "",
+                    amount));
   }
 
   private void assertOnlyReleasedFields() throws IOException {

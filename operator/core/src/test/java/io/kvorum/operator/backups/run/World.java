@@ -151,6 +151,8 @@ public final class World {
     backup.setStatus(plan.status());
     StoredStatus.update(backup, plan.status())
         .ifPresent(text -> backup.setMetadata(new ObjectMetaBuilder(backup.getMetadata()).addToAnnotations(BackupKeys.STORED_STATUS.name(), text).build()));
+    ObjectMetaBuilder about = new ObjectMetaBuilder(backup.getMetadata()).removeFromAnnotations(BackupKeys.PROGRESS.name());
+    backup.setMetadata((plan.progress().isEmpty() ? about : about.addToAnnotations(BackupKeys.PROGRESS.name(), plan.progress())).build());
     events.addAll(plan.events());
     return plan;
   }
@@ -214,7 +216,8 @@ public final class World {
   public void job(String backup, JobState.Phase phase, String result, String message) {
     String name = status(backup).job();
     JobState job = jobs.get(backup).get(name);
-    jobs.get(backup).put(name, new JobState(name, job.kind(), phase, JobResult.parse(result), message));
+    JobState next = new JobState(name, job.kind(), phase, JobResult.parse(result), message);
+    jobs.get(backup).put(name, phase == JobState.Phase.RUNNING ? next.withProgress(message) : next);
   }
 
   /** The Job under way ends well with this result; @param fields of the JSON object behind ok */

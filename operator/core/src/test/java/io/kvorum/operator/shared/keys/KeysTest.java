@@ -120,7 +120,7 @@ class KeysTest {
       for (Path file :
           files.filter(one -> one.toString().matches(".*/src/main/.*[.]java")).toList()) {
         if (KEY_IN_SOURCE.matcher(Files.readString(file)).find()
-            && !file.toString().contains("/operator/deprecated-api/")) {
+            && !file.toString().contains("/deprecated-api/")) {
           found.add(file.getFileName().toString());
         }
       }

@@ -46,6 +46,7 @@ import java.net.HttpURLConnection;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -155,7 +156,7 @@ public final class BackupRuntime {
     if (state.kind() == BackupJob.Kind.LIST) {
       return state.phase() == JobState.Phase.SUCCEEDED && state.result().isEmpty() && !pods.isEmpty() ? JobStates.withList(state, log(pods.getFirst(), LIST_BOUNDS, PATIENT)) : state;
     }
-    return state.phase() == JobState.Phase.RUNNING && state.result().isEmpty() ? JobStates.withProgress(state, log(pods.getFirst(), LOG_BOUNDS, QUICK)) : state;
+    return state.phase() == JobState.Phase.RUNNING && state.result().isEmpty() ? state.withProgress(log(pods.getFirst(), LOG_BOUNDS, QUICK)) : state;
   }
 
   /** Empty when the kubelet does not answer: a backup goes on without showing its progress. */
@@ -214,6 +215,13 @@ public final class BackupRuntime {
   public void write(KvorumBackup backup, KvorumBackupStatus status) {
     if (Writes.changes(status, backup.getStatus())) {
       client.resource(KvorumResource.withStatus(backup, status)).updateStatus();
+    }
+  }
+
+  /** The status has a field for the progress only with spec.extendedStatus. A refusal does not hold up the backup. */
+  public void rememberProgress(KvorumBackup backup, String progress) {
+    if (!BackupKeys.PROGRESS.text(backup).equals(progress)) {
+      RefusedException.tolerate(() -> writes.annotate(backup, Collections.singletonMap(BackupKeys.PROGRESS.name(), progress.isEmpty() ? null : progress)));
     }
   }
 

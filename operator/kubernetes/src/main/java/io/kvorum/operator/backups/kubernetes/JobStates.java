@@ -35,12 +35,6 @@ final class JobStates {
         .anyMatch(kind -> kind.text().equals(job.getMetadata().getLabels().get(BackupKeys.BACKUP_JOB.name())) && name.equals(BackupJob.name(backup, kind, Integer.parseInt(number))));
   }
 
-  /** A running Job with the last line of progress in its log. Nothing else of a log is shown: more people may read a status. */
-  static JobState withProgress(JobState running, String log) {
-    String last = log.lines().filter(JobState::isProgress).reduce("", (before, line) -> line);
-    return new JobState(running.name(), running.kind(), running.phase(), running.result(), last);
-  }
-
   /**
    * @param pods of the Job; one at most, and none once its deadline has passed
    * @param refusal why there is no pod, as far as that is known
