@@ -131,6 +131,11 @@ final class JsonFields {
     }
   }
 
+  /** The fields that have not been read. */
+  JsonObject unread() {
+    return object;
+  }
+
   /** All fields are read. */
   void end() throws MalformedException {
     for (String name : object.keySet()) {

@@ -28,7 +28,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A manifest as JSON. The same manifest gives the same bytes. Unknown fields are refused; a writer that needs one writes a higher format version.
+ * A manifest as JSON. The same manifest gives the same bytes. Unknown fields are refused, except inside the object {@code extensions}. A later writer puts there what readers may ignore, and
+ * writes a higher format version for anything else.
  *
  * <p>The history is written as build metadata of the version, {@code 1.2.3+history.ID.ORIGIN}. Older releases refuse a new field, but they read this text, cover it with the MAC, and
  * can restore the backup.
@@ -49,17 +50,23 @@ final class ManifestJson {
    * A manifest with what protects it.
    *
    * @param mac of the manifest without it, hexadecimal; in encrypted repositories only
+   * @param extensions which this release does not write, but which the MAC covers
    */
-  record Document(BackupManifest manifest, Optional<String> mac) {}
+  record Document(BackupManifest manifest, Optional<String> mac, Optional<JsonObject> extensions) {
+    Document(BackupManifest manifest, Optional<String> mac) {
+      this(manifest, mac, Optional.empty());
+    }
+  }
 
   static byte[] encode(BackupManifest manifest, Optional<String> mac) {
     ByteArrayOutputStream document = new ByteArrayOutputStream();
-    encode(manifest, mac, document::writeBytes);
+    encode(new Document(manifest, mac), document::writeBytes);
     return document.toByteArray();
   }
 
   /** Passes the document on in small pieces. */
-  static void encode(BackupManifest manifest, Optional<String> mac, Consumer<byte[]> bytes) {
+  static void encode(Document document, Consumer<byte[]> bytes) {
+    BackupManifest manifest = document.manifest();
     Consumer<String> out = text -> bytes.accept(text.getBytes(StandardCharsets.UTF_8));
     JsonObject json = new JsonObject();
     json.addProperty("formatVersion", formatOf(manifest));
@@ -79,7 +86,8 @@ final class ManifestJson {
     manifest.state().ifPresent(state -> after.add("state", state(state)));
     after.addProperty("bytes", manifest.bytes());
     after.addProperty("newBytes", manifest.newBytes());
-    mac.ifPresent(value -> after.addProperty("mac", value));
+    document.extensions().ifPresent(value -> after.add("extensions", value));
+    document.mac().ifPresent(value -> after.addProperty("mac", value));
     out.accept("," + after.toString().substring(1));
   }
 
@@ -213,6 +221,7 @@ final class ManifestJson {
             json.number("bytes"),
             json.number("newBytes"));
     Optional<String> mac = json.has("mac") ? Optional.of(json.hex("mac")) : Optional.empty();
+    Optional<JsonObject> extensions = json.has("extensions") ? Optional.of(json.fields("extensions").unread()) : Optional.empty();
     json.end();
     if (version != formatOf(manifest)) {
       throw new MalformedException("format version " + version + " does not match the compression of its objects");
@@ -221,7 +230,7 @@ final class ManifestJson {
     if (problem.isPresent()) {
       throw new MalformedException(problem.get());
     }
-    return new Document(manifest, mac);
+    return new Document(manifest, mac, extensions);
   }
 
   private static int version(JsonFields json) throws MalformedException {

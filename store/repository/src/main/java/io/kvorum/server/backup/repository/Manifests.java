@@ -1,5 +1,6 @@
 package io.kvorum.server.backup.repository;
 
+import com.google.gson.JsonObject;
 import io.kvorum.client.LimitedInput;
 import io.kvorum.client.LimitedInput.TooLargeException;
 import io.kvorum.client.ShellWords;
@@ -115,7 +116,7 @@ public final class Manifests {
 
   /** Returns the document, and refuses one that could not be read again. */
   byte[] encode(BackupManifest manifest) throws IOException {
-    byte[] document = ManifestJson.encode(manifest, key.map(k -> HexFormat.of().formatHex(mac(k, manifest))));
+    byte[] document = ManifestJson.encode(manifest, key.map(k -> HexFormat.of().formatHex(mac(k, manifest, Optional.empty()))));
     try {
       decode(object(manifest.id()), new ByteArrayInputStream(document));
     } catch (ContentCorruptException e) {
@@ -124,9 +125,9 @@ public final class Manifests {
     return document;
   }
 
-  private static byte[] mac(EncryptionKey key, BackupManifest manifest) {
+  private static byte[] mac(EncryptionKey key, BackupManifest manifest, Optional<JsonObject> extensions) {
     Mac mac = key.manifestMac();
-    ManifestJson.encode(manifest, Optional.empty(), mac::update);
+    ManifestJson.encode(new ManifestJson.Document(manifest, Optional.empty(), extensions), mac::update);
     return mac.doFinal();
   }
 
@@ -225,7 +226,7 @@ public final class Manifests {
       if (!name.endsWith("/" + read.manifest().id() + SUFFIX)) {
         throw new ContentCorruptException(name, "contains the manifest of another backup: " + read.manifest().id());
       }
-      if (key.isPresent() && (read.mac().isEmpty() || !MessageDigest.isEqual(mac(key.get(), read.manifest()), HexFormat.of().parseHex(read.mac().get())))) {
+      if (key.isPresent() && (read.mac().isEmpty() || !MessageDigest.isEqual(mac(key.get(), read.manifest(), read.extensions()), HexFormat.of().parseHex(read.mac().get())))) {
         throw new ContentCorruptException(name, "altered, or written without the encryption key");
       }
       return new PublishedBackup(read.manifest(), HexFormat.of().formatHex(sha256.digest()), store.uri(name));
