@@ -167,7 +167,7 @@ public record KvorumClusterSpec(
             "Adds status.featureLevel and status.operator, status.progress and"
                 + " status.serviceAccountName of the cluster's backups, and status.conditions of"
                 + " its operations and schedules, which deployment tools wait for. The plugin of"
-                + " 0.5.0 and the deprecated kvorum-operator-api cannot read all of these."
+                + " 0.5.0 and kvorum-operator-api before 0.8.0 cannot read all of these."
                 + " Default: false.")
         Boolean extendedStatus) {
 

@@ -1,11 +1,13 @@
 package io.kvorum.operator.api;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Default;
 
 /** What happens before everything goes. */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
+@JsonIgnoreProperties(ignoreUnknown = true)
 public record DeletionSpec(
     @JsonPropertyDescription("Whether a backup is taken and verified before a deleted or hibernated cluster stops. It requires backup.destination.")
         @Default("false") Boolean finalBackup,

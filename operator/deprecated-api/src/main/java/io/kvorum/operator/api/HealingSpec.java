@@ -1,5 +1,6 @@
 package io.kvorum.operator.api;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Default;
@@ -11,6 +12,7 @@ import java.time.Duration;
 
 /** What the operator does about an unhealthy member. */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
+@JsonIgnoreProperties(ignoreUnknown = true)
 public record HealingSpec(
     @JsonPropertyDescription("How long a member may be unhealthy without progress before its pod is re-created on the same PVC.")
         @Default("5m") @Size(max = 32) @Pattern(Api.DURATION) String recreateAfter,

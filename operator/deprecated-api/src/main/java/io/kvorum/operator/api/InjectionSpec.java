@@ -1,5 +1,6 @@
 package io.kvorum.operator.api;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Default;
@@ -17,6 +18,7 @@ import java.util.List;
 @ValidationRule(
     value = "!has(self.namespaces) || self.namespaces.all(one, self.namespaces.exists_one(other, other.name == one.name))",
     message = "each namespace may be listed only once")
+@JsonIgnoreProperties(ignoreUnknown = true)
 public record InjectionSpec(
     @JsonPropertyDescription(
         "Whether agents are injected into pods. If false, new pods get no agent, and the users of all workloads are removed from the cluster.")
@@ -33,6 +35,7 @@ public record InjectionSpec(
 
   /** Another namespace. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Allowed(
       @JsonPropertyDescription("Name of the namespace.")
           @Required @Size(min = 1, max = 63) @Pattern("^[a-z0-9]([-a-z0-9]*[a-z0-9])?$") String name,

@@ -1,5 +1,6 @@
 package io.kvorum.operator.api;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Pattern;
@@ -8,6 +9,7 @@ import java.util.Map;
 
 /** Metadata of the Jobs and pods that run one command for a cluster and then exit. */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
+@JsonIgnoreProperties(ignoreUnknown = true)
 public record JobTemplate(
     @JsonPropertyDescription("Additional labels, for example {sidecar.istio.io/inject: \"false\"}.")
         @Size(max = 64)

@@ -1,5 +1,6 @@
 package io.kvorum.operator.api;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
@@ -14,6 +15,7 @@ import java.util.Optional;
 /** How a cluster is doing. Phase and summary are for people, automation reads the conditions. */
 @RecordBuilder
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
+@JsonIgnoreProperties(ignoreUnknown = true)
 public record KvorumClusterStatus(
     @JsonPropertyDescription(
         "The generation of the spec that was last reconciled. While metadata.generation is higher, the status describes an older spec.")
@@ -110,6 +112,7 @@ public record KvorumClusterStatus(
   }
 
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Leader(
       @JsonPropertyDescription("Name of the member.")
           @Size(max = Api.NAME) String name,
@@ -122,6 +125,7 @@ public record KvorumClusterStatus(
 
   /** The version that all members agreed to, and the one that is wanted. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Version(
       @JsonPropertyDescription("The version that all voters run. During a rolling update, it is the old version.")
           @Size(max = 64) String cluster,
@@ -129,6 +133,7 @@ public record KvorumClusterStatus(
           @Size(max = 64) String target) {}
 
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Quorum(
       @JsonPropertyDescription("The number of voting members.")
           Integer voters,
@@ -143,6 +148,7 @@ public record KvorumClusterStatus(
 
   /** One member at a glance. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Member(
       @JsonPropertyDescription("Name of the member and of its pod.")
           @Required @Size(max = Api.NAME) String name,
@@ -171,6 +177,7 @@ public record KvorumClusterStatus(
 
   /** Sizes are of the largest member, such as "312Mi". */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Storage(
       @JsonPropertyDescription("Size of the largest member's database, for example 312Mi.")
           @Size(max = 32) String databaseSize,
@@ -187,6 +194,7 @@ public record KvorumClusterStatus(
 
   /** What could be restored. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Backup(
       @JsonPropertyDescription("When the newest backup completed.")
           @Size(max = 64) String lastSuccessfulTime,
@@ -205,6 +213,7 @@ public record KvorumClusterStatus(
 
   /** A certificate's end. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Certificate(
       @JsonPropertyDescription("Name of the certificate's Secret.")
           @Size(max = Api.NAME) String name,
@@ -213,6 +222,7 @@ public record KvorumClusterStatus(
 
   /** What a member still has. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Survivor(
       @JsonPropertyDescription("Name of the member.")
           @Size(max = Api.NAME) String name,
@@ -228,6 +238,7 @@ public record KvorumClusterStatus(
   /** What the operator must not forget over a restart of its own. */
   @RecordBuilder
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Memory(
       @JsonPropertyDescription("When the last disruptive action finished successfully.")
           @Size(max = 64) String lastDisruption,

@@ -21,6 +21,7 @@ import java.util.List;
         + " has(self.rotateCertificates), has(self.recoverQuorum), has(self.restoreInPlace), has(self.verifyBackup), has(self.promote),"
         + " has(self.follow)].filter(x, x).size() == 1",
     message = "an operation must have exactly one task, such as restart or compact")
+@JsonIgnoreProperties(ignoreUnknown = true)
 public record KvorumOperationSpec(
     @JsonPropertyDescription("Name of the KvorumCluster in the same namespace.")
         @Required @Size(max = 40) String clusterRef,
@@ -56,11 +57,13 @@ public record KvorumOperationSpec(
   }
 
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record TransferLeader(
       @JsonPropertyDescription("Name of the member that should become the leader. Default: the operator chooses.")
           @Size(max = 63) String to) {}
 
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Restart(
       @JsonPropertyDescription("Names of the members. Default: all members.")
           @Size(max = 16) List<@Size(max = 63) String> members,
@@ -73,6 +76,7 @@ public record KvorumOperationSpec(
   }
 
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record ReplaceMember(
       @JsonPropertyDescription("Name of the member to replace.")
           @Required @Size(max = 63) String member,
@@ -84,6 +88,7 @@ public record KvorumOperationSpec(
   }
 
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Defragment(
       @JsonPropertyDescription("Names of the members. Default: all members.")
           @Size(max = 16) List<@Size(max = 63) String> members) {
@@ -93,11 +98,13 @@ public record KvorumOperationSpec(
   }
 
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Compact(
       @JsonPropertyDescription("Revisions before this one are removed. Default: the newest revision.")
           @Min(1) Long revision) {}
 
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record RotateCertificates(
       @JsonPropertyDescription(
           "What to rotate: Leaf (the members' certificates) or CertificateAuthority (the CA, and then all certificates that it has issued).")
@@ -114,6 +121,7 @@ public record KvorumOperationSpec(
   /** Goes on with one member after a majority was lost for good. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   @ValidationRule(value = "self.acknowledgeDataLoss", message = "set acknowledgeDataLoss: writes that the survivor does not have are lost")
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record RecoverQuorum(
       @JsonPropertyDescription(
           "Name of the member to recover from. The cluster's status.survivors compares the candidates. Default: the member with the most data.")
@@ -130,6 +138,7 @@ public record KvorumOperationSpec(
   /** Puts the cluster back to a backup. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   @ValidationRule(value = "self.acknowledgeDataLoss", message = "set acknowledgeDataLoss: writes after the backup are lost")
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record RestoreInPlace(
       @JsonPropertyDescription("Name of the KvorumBackup.")
           @Required @Size(max = 253) String backupRef,
@@ -160,6 +169,7 @@ public record KvorumOperationSpec(
 
   /** Restores a backup in a place of its own and compares. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record VerifyBackup(
       @JsonPropertyDescription("Name of the KvorumBackup.")
           @Required @Size(max = 253) String backupRef) {}

@@ -1,5 +1,6 @@
 package io.kvorum.operator.api;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
@@ -9,6 +10,7 @@ import io.soabase.recordbuilder.core.RecordBuilder;
 /** How far an operation has come. Succeeded, Failed and Rejected are final. */
 @RecordBuilder
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
+@JsonIgnoreProperties(ignoreUnknown = true)
 public record KvorumOperationStatus(
     @JsonPropertyDescription("The generation of the spec that was last reconciled.")
         Long observedGeneration,

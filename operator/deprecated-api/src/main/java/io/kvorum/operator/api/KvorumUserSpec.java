@@ -1,5 +1,6 @@
 package io.kvorum.operator.api;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
@@ -47,6 +48,7 @@ import java.util.Map;
         "!has(self.quotas) || self.quotas.all(q, self.permissions.exists(p, p.access != 'Read' &&"
             + " q.prefix.startsWith(p.prefix)))",
     message = "a quota must be within a prefix that the user may write")
+@JsonIgnoreProperties(ignoreUnknown = true)
 public record KvorumUserSpec(
     @JsonPropertyDescription("Name of the KvorumCluster. It cannot be changed.")
         @Required
@@ -108,6 +110,7 @@ public record KvorumUserSpec(
   }
 
   /** Access to all keys that begin with a prefix. */
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record PrefixPermission(
       @JsonPropertyDescription(
               "The key prefix, for example shop/web/. The empty string matches all keys.")
@@ -138,6 +141,7 @@ public record KvorumUserSpec(
 
   /** What the Secret gets besides the credentials. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record SecretTemplate(
       @JsonPropertyDescription("Labels of the Secret.") @Size(max = 32) Map<String, String> labels,
       @JsonPropertyDescription("Annotations of the Secret.") @Size(max = 32)
@@ -156,6 +160,7 @@ public record KvorumUserSpec(
 
   /** When credentials are replaced. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Rotation(
       @JsonPropertyDescription(
               "A cron expression with five fields, for example 0 3 1 * * for once a month. Default:"

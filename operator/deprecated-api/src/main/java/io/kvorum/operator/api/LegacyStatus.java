@@ -1,5 +1,6 @@
 package io.kvorum.operator.api;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.kvorum.operator.api.CurrentAction.Cause;
 import io.kvorum.operator.api.CurrentAction.Type;
 import java.util.Arrays;
@@ -10,6 +11,7 @@ import java.util.Arrays;
  * continues after an upgrade. The texts here are those of the old statuses, and must not follow
  * changes of today's wording.
  */
+@JsonIgnoreProperties(ignoreUnknown = true)
 record LegacyStatus(Cause cause, boolean keepVolume, String successor, long revision) {
   private static final String VOLUME_KEPT_SUFFIX = ", volume kept";
   private static final String SUCCESSOR_PREFIX = "to ";

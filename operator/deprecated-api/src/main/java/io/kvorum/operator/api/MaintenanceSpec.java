@@ -1,5 +1,6 @@
 package io.kvorum.operator.api;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
@@ -12,6 +13,7 @@ import io.fabric8.kubernetes.api.model.Quantity;
 
 /** Work on the database beside serving. */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
+@JsonIgnoreProperties(ignoreUnknown = true)
 public record MaintenanceSpec(
     @JsonPropertyDescription(
         "Scheduled defragmentation, which releases unused disk space on one member at a time. Default: never.")
@@ -31,6 +33,7 @@ public record MaintenanceSpec(
 
   /** Scheduled reclaiming of space, one member after the other, begun in update.maintenanceWindows only. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Defragmentation(
       @JsonPropertyDescription(
           "A cron expression with five fields, for example 30 4 * * 0. The defragmentation starts only within update.maintenanceWindows.")
@@ -50,6 +53,7 @@ public record MaintenanceSpec(
 
   /** Scheduled compaction. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Compaction(
       @JsonPropertyDescription("A cron expression with five fields, for example 0 4 * * *.")
           @Required @Size(max = 128) String schedule,

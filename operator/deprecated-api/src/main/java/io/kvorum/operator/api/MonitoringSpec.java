@@ -1,5 +1,6 @@
 package io.kvorum.operator.api;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Default;
@@ -9,6 +10,7 @@ import java.util.Map;
 
 /** Objects for Prometheus and Grafana, made only when their kinds exist. */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
+@JsonIgnoreProperties(ignoreUnknown = true)
 public record MonitoringSpec(
     @JsonPropertyDescription("Whether to create a ServiceMonitor, so that Prometheus scrapes every member's metrics.")
         @Default("false") Boolean serviceMonitor,

@@ -1,5 +1,6 @@
 package io.kvorum.operator.api;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Min;
@@ -15,6 +16,7 @@ import java.math.RoundingMode;
 @ValidationRule(
     value = "has(self.maxBytes) || has(self.maxKeys)",
     message = "a quota must have maxBytes, maxKeys or both")
+@JsonIgnoreProperties(ignoreUnknown = true)
 public record PrefixQuota(
     @JsonPropertyDescription(
             "The key prefix, for example shop/web/. The empty string matches all keys.")

@@ -1,5 +1,6 @@
 package io.kvorum.operator.api;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Default;
@@ -15,6 +16,7 @@ import java.util.List;
 @ValidationRule(
     value = "self.endpoints.all(url, url.matches('" + StandbySpec.ENDPOINT + "'))",
     message = "each endpoint must be http://HOST:PORT or https://HOST:PORT")
+@JsonIgnoreProperties(ignoreUnknown = true)
 public record StandbySpec(
     @JsonPropertyDescription(
             "Client URLs of the source, for example [https://etcd.example:2379]. A change restarts"

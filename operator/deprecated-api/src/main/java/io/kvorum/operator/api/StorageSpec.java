@@ -42,6 +42,7 @@ public record StorageSpec(
 
   /** What happens to volumes. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Retention(
       @JsonPropertyDescription("Whether the PVCs are kept (Retain) or deleted (Delete) when the cluster is deleted.")
           @Default("Retain") Policy whenDeleted,

@@ -36,6 +36,7 @@ public record TlsSpec(
   @ValidationRule(value = "(self.mode == 'CertManager') == has(self.issuerRef)", message = "issuerRef is required with mode CertManager, and is not allowed with other modes")
   @ValidationRule(
       value = "!has(self.extraNames) || self.mode in ['Managed', 'CertManager']", message = "extraNames requires mode Managed or CertManager")
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Plane(
       @JsonPropertyDescription(
           "Who issues the certificates: Managed (the operator, which also renews them), CertManager (a cert-manager issuer), Secret (you) or "
@@ -73,6 +74,7 @@ public record TlsSpec(
 
   /** An issuer of cert-manager. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record IssuerRef(
       @JsonPropertyDescription("Name of the issuer.")
           @Required @Size(max = 253) String name,

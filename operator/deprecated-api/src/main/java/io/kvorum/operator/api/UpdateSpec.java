@@ -1,5 +1,6 @@
 package io.kvorum.operator.api;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
@@ -12,6 +13,7 @@ import java.util.List;
 
 /** How changes reach running members. */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
+@JsonIgnoreProperties(ignoreUnknown = true)
 public record UpdateSpec(
     @JsonPropertyDescription(
         "Who restarts the members after a change: Rolling (the operator, one at a time and the leader last) or Manual (you, by deleting pods "
@@ -43,6 +45,7 @@ public record UpdateSpec(
 
   /** A time in which rollouts may start. */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  @JsonIgnoreProperties(ignoreUnknown = true)
   public record Window(
       @JsonPropertyDescription(
           "When the window opens, as a cron expression with five fields (minute, hour, day of month, month, day of week), for example 0 4 * * 0.")
