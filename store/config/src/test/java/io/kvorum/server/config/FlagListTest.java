@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Our flags beside etcd's. */
@@ -150,5 +151,21 @@ class FlagListTest {
     assertThat(((Parsed.Serve) parsed).config().listen().reusePort()).isTrue();
     String fallback = "discovery-fallback: 'proxy'\nproxy: 'off'\nproxy-failure-wait: 5000\nversion: true\n";
     assertThat(new ConfigParser(TABLE, file -> fallback).parse(List.of("--config-file=x"), Map.of())).isInstanceOf(Parsed.Serve.class);
+  }
+
+  /** A flag that no code names is accepted, and silently does nothing. */
+  @Test
+  void each_flag_that_works_is_read() throws IOException {
+    StringBuilder code = new StringBuilder();
+    try (Stream<Path> files = Files.walk(Path.of(".."))) {
+      for (Path file : files.filter(one -> one.toString().matches(".*/src/main/java/.*(?<!/FlagTable)[.]java")).toList()) {
+        code.append(Files.readString(file));
+      }
+    }
+    assertThat(TABLE.all().values())
+        .filteredOn(flag -> flag.works() && flag.replacement() == null)
+        .extracting(Flag::name)
+        .filteredOn(name -> code.indexOf('"' + name.replaceFirst("^peer-", "") + '"') < 0 && code.indexOf('"' + name + '"') < 0)
+        .isEmpty();
   }
 }
