@@ -21,6 +21,7 @@
     <module>store/raft</module>
     <module>store/mvcc</module>
     <module>store/bbolt</module>
+    <module>store/runtime</module>
     <module>store/net</module>
     <module>store/config</module>
     <module>store/repository</module>
@@ -222,6 +223,11 @@
       </dependency>
       <dependency>
         <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-runtime</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
         <artifactId>kvorum-net</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -274,6 +280,12 @@
       <dependency>
         <groupId>io.kvorum</groupId>
         <artifactId>kvorum-files</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-runtime</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
       </dependency>

@@ -148,7 +148,7 @@
         <dependency>
           <!-- For FreePorts, Await and Pages. -->
           <groupId>io.kvorum</groupId>
-          <artifactId>kvorum-net</artifactId>
+          <artifactId>kvorum-runtime</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
           <exclusions>

@@ -79,6 +79,12 @@
       <dependencies>
         <dependency>
           <groupId>io.kvorum</groupId>
+          <artifactId>kvorum-runtime</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.kvorum</groupId>
           <artifactId>kvorum-net</artifactId>
           <type>test-jar</type>
           <scope>test</scope>

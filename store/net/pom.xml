@@ -10,8 +10,6 @@
   <artifactId>kvorum-net</artifactId>
   <name>Kvorum net</name>
   <properties>
-    <!-- Stamped into the software; a roll between versions is tested with two builds that differ in this and kvorum.version alone. -->
-    <kvorum.featureLevel>5</kvorum.featureLevel>
     <!-- Only optimized code makes RSA keys quickly. -->
     <test.compiler/>
     <log.manager>org.jboss.logmanager.LogManager</log.manager>
@@ -19,11 +17,7 @@
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-files</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-client</artifactId>
+      <artifactId>kvorum-runtime</artifactId>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>
@@ -48,14 +42,6 @@
       <classifier>linux-aarch_64</classifier>
     </dependency>
     <dependency>
-      <groupId>org.jboss.logmanager</groupId>
-      <artifactId>jboss-logmanager</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.yaml</groupId>
-      <artifactId>snakeyaml</artifactId>
-    </dependency>
-    <dependency>
       <!-- Certificates of tests. Never in the server: Netty sets it up as a security provider when it is there, which costs each start with TLS most of a second. -->
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcpkix-jdk18on</artifactId>
@@ -73,21 +59,6 @@
     </dependency>
   </dependencies>
   <build>
-    <resources>
-      <resource>
-        <directory>src/main/resources</directory>
-        <filtering>true</filtering>
-        <includes>
-          <include>io/kvorum/server/version.txt</include>
-        </includes>
-      </resource>
-      <resource>
-        <directory>src/main/resources</directory>
-        <excludes>
-          <exclude>io/kvorum/server/version.txt</exclude>
-        </excludes>
-      </resource>
-    </resources>
     <plugins>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
@@ -103,4 +74,23 @@
       </plugin>
     </plugins>
   </build>
+  <profiles>
+    <profile>
+      <!-- What tests of several modules use; with -Dmaven.test.skip nobody makes it. -->
+      <id>fixtures</id>
+      <activation>
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>io.kvorum</groupId>
+          <artifactId>kvorum-runtime</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

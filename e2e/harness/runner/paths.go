@@ -86,7 +86,7 @@ func furtherRows() []row {
 		{"docs/ CHANGELOG.md site/ e2e/tools/site/", "site"},
 		{"store/tools/src/main/", "commands manual"},
 		{"store/config/src/main/ store/server/src/main/ store/*/main/*/runtime/ store/*/main/*/tls/ store/*/main/*/x509/", "startup manual startup-all etcd-tests"},
-		{"store/net/src/main/", "gateway hostile tenants"},
+		{"store/net/src/main/ store/runtime/src/main/", "gateway hostile tenants"},
 		{"store/observability/src/main/", "observe dashboard flood tenants diagnosis"},
 		{"store/agent/src/main/ e2e/kubernetes/app/", "agent through-agent pod-dns operator-sidecar operator-sidecar-harmless operator-sidecar-repair operator-rollouts-4 tenants"},
 		{"store/bbolt/src/main/ store/migration/src/main/ store/*/main/*Conversion", "migration conversion mixed-conversions startup-all"},

@@ -50,7 +50,7 @@ class ArchitectureTest {
   private static List<String> callers(String method) {
     Pattern wanted = Pattern.compile(method);
     return CLASSES.stream()
-        .filter(type -> type.getSource().orElseThrow().getUri().toString().matches(".*(store/|kvorum-)(net|config|core|member|agent|observability|migration)(/target/|-[0-9]).*"))
+        .filter(type -> type.getSource().orElseThrow().getUri().toString().matches(".*(store/|kvorum-)(runtime|net|config|core|member|agent|observability|migration)(/target/|-[0-9]).*"))
         .flatMap(type -> type.getAccessesFromSelf().stream())
         .filter(access -> wanted.matcher(access.getTargetOwner().getSimpleName() + "." + access.getName()).matches())
         .map(access -> access.getSourceCodeLocation().getSourceFileName().replace(".java", ""))
