@@ -710,7 +710,7 @@ spec:
                 pattern: "^([0-9]{1,6}(ms|s|m|h))+$"
                 type: "string"
               extendedStatus:
-                description: "Adds status.featureLevel and status.operator, status.progress and status.serviceAccountName of the cluster's backups, and status.conditions of its operations and schedules, which deployment tools wait for. The plugin of 0.5.0 and the deprecated kvorum-operator-api cannot read all of these. Default: false."
+                description: "Adds status.featureLevel and status.operator, status.progress and status.serviceAccountName of the cluster's backups, and status.conditions of its operations and schedules, which deployment tools wait for. The plugin of 0.5.0 and kvorum-operator-api before 0.8.0 cannot read all of these. Default: false."
                 type: "boolean"
               healing:
                 description: "The automatic repair of unhealthy members."
