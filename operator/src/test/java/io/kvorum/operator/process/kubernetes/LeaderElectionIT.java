@@ -1,4 +1,4 @@
-package io.kvorum.operator.process;
+package io.kvorum.operator.process.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
