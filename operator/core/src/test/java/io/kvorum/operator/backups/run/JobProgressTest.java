@@ -2,6 +2,7 @@ package io.kvorum.operator.backups.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.operator.backups.catalog.JobResult;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,5 +44,14 @@ class JobProgressTest {
     assertThat(heartbeats.get(1)).isEqualTo(heartbeats.get(0)).isNotEqualTo(heartbeats.get(2));
     world.succeed("b", "\"type\":\"full\"");
     assertThat(world.pass("b").progress()).isEmpty();
+  }
+
+  /** The end of the log is the termination message of a Job that was killed. */
+  @Test
+  void aLineOfProgressIsNoResult() {
+    String line = "{\"progress\":{\"amount\":\"1\",\"text\":\"one\"}}";
+
+    assertThat(JobResult.parse(line + "\n" + line)).isEmpty();
+    assertThat(JobResult.parse("{\"ok\":false}")).isPresent();
   }
 }
