@@ -27,7 +27,7 @@ class ArchitectureTest {
   private static final List<String> PROGRAMS = List.of("process", "console", "plugin", "runtime");
 
   private static final Pattern NAME =
-      Pattern.compile("io[.]kvorum[.]operator[.]((?:[a-z]+[.])+)[A-Z]\\w*");
+      Pattern.compile("io[.]kvorum[.]operator[.]((?:[a-z]+[.])+)[A-Z*]\\w*");
 
   private record Source(Path file, String inPackage, String text) {
     String tree() {

@@ -12,6 +12,8 @@ import java.util.List;
  */
 final class ChangeRules {
   private static final String DURATION = "([0-9]{1,6}([.][0-9]+)?(ns|us|ms|s|m|h))+";
+  private static final String RATE = "[^,]+= *([1-9][0-9]{0,5}|1000000) *";
+
   private static final String KEY =
       "([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?";
 
@@ -179,18 +181,18 @@ final class ChangeRules {
         "config.max-learners and config.max-txn-ops must be positive numbers");
     add(
         spec,
-        changedOptions("max-lease-keys", valueMatches("[1-9][0-9]{0,9}")),
-        "config.max-lease-keys must be a positive number");
+        changedOptions(
+            "max-lease-keys", valueMatches("[1-9][0-9]{0,8}|(1[0-9]|20)[0-9]{8}|2147483647")),
+        "config.max-lease-keys must be a number from 1 to 2147483647");
     add(
         spec,
         changedOptions("fair-share-percent", valueMatches("[1-9][0-9]?|100")),
         "config.fair-share-percent must be a number from 1 to 100");
     add(
         spec,
-        changedOptions(
-            "user-rate-limits",
-            valueMatches("([^,]+= *[1-9][0-9]{0,6} *,)*[^,]+= *[1-9][0-9]{0,6} *")),
-        "config.user-rate-limits must be a list such as alice=100,*=1000");
+        changedOptions("user-rate-limits", valueMatches("(" + RATE + ",)*" + RATE)),
+        "config.user-rate-limits must be a list such as alice=100,*=1000, with rates up to"
+            + " 1000000");
     add(
         spec,
         changedOptions(

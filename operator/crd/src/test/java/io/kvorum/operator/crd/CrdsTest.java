@@ -101,4 +101,13 @@ class CrdsTest {
       fields(path + "[]", schema.getItems().getSchema(), visit);
     }
   }
+
+  @Test
+  void theRuleForExactlyOneTaskCountsEachType() throws IOException {
+    String rule = schema(CrdGeneration.of(KvorumOperation.class, folder)).getProperties().get("spec").getXKubernetesValidations().stream()
+        .filter(one -> one.getMessage().contains("exactly one task")).findFirst().orElseThrow().getRule();
+
+    assertThat(KvorumOperationSpec.class.getRecordComponents()).filteredOn(field -> KvorumOperationSpec.Request.class.isAssignableFrom(field.getType()))
+        .extracting(field -> "has(self." + field.getName() + ")").isNotEmpty().allMatch(rule::contains);
+  }
 }

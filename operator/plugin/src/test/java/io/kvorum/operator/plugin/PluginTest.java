@@ -15,12 +15,16 @@ import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.crd.KvorumClusterStatusBuilder;
 import io.kvorum.operator.crd.KvorumMemberStatus;
 import io.kvorum.operator.crd.KvorumOperation;
+import io.kvorum.operator.crd.KvorumOperationSpec;
 import io.kvorum.operator.crd.KvorumOperationStatus;
 import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.shared.runtime.OperatorVersion;
 import io.kvorum.operator.shared.status.AdvisedCommand;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
 import java.time.Duration;
@@ -390,5 +394,13 @@ class PluginTest {
     public void close() {
       // Nothing is open.
     }
+  }
+
+  @Test
+  void every_type_of_operation_has_a_command() throws IOException {
+    String source = Files.readString(Path.of("src/main/java/io/kvorum/operator/plugin/Plugin.java"));
+
+    assertThat(KvorumOperationSpec.Request.class.getPermittedSubclasses()).extracting(Class::getSimpleName)
+        .filteredOn(type -> !source.contains("new KvorumOperationSpec." + type + "(")).as("operations that no command creates").isEmpty();
   }
 }

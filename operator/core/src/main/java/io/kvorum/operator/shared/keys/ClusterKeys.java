@@ -93,11 +93,11 @@ public final class ClusterKeys {
    * A PVC or the record of operations outlives its whole cluster. The next cluster of that name
    * adopts it.
    */
-  public static final Key<Boolean> RETAINED = annotation("kvorum.io/retained", MARK, OPERATOR);
+  public static final Key<String> RETAINED = annotation("kvorum.io/retained", TEXT, OPERATOR);
 
   /** The member of a retained PVC stopped after all others, so it has every acknowledged write. */
-  public static final Key<Boolean> STOPPED_LAST =
-      annotation("kvorum.io/stopped-last", MARK, OPERATOR);
+  public static final Key<String> STOPPED_LAST =
+      annotation("kvorum.io/stopped-last", TEXT, OPERATOR);
 
   /** A PVC has the StorageClass that the operator asked for, which admission may rewrite. */
   public static final Key<String> STORAGE_CLASS =
@@ -139,7 +139,7 @@ public final class ClusterKeys {
       annotation("kvorum.io/certificates-hash", TEXT, OPERATOR);
 
   /** The operator may correct the placement of this pod. Pods from before 0.5.0 lack it. */
-  public static final Key<Boolean> MOVABLE = annotation("kvorum.io/movable", MARK, OPERATOR);
+  public static final Key<String> MOVABLE = annotation("kvorum.io/movable", TEXT, OPERATOR);
 
   /** A pod has the value that the operator gave the cluster autoscaler's annotation. */
   public static final Key<String> SAFE_TO_EVICT =

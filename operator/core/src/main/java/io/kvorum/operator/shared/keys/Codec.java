@@ -26,7 +26,7 @@ public record Codec<T>(
 
   /** Any text but {@code true} is false. */
   static final Codec<Boolean> MARK =
-      new Codec<>("true", text -> Optional.of(text.equals("true")), String::valueOf);
+      new Codec<>("true or false", text -> Optional.of(text.equals("true")), String::valueOf);
 
   static final Codec<Boolean> BOOLEAN =
       matching("true or false", "(?i)true|false", Boolean::parseBoolean);

@@ -92,7 +92,7 @@ class KeysTest {
         """
         # Labels and annotations
 
-        You may set these keys. The operator sets [all others](../internals/operator-labels.md) under `kvorum.io/`.
+        You may set these keys, and those of injection belong in a pod template. The operator sets [all others](../internals/operator-labels.md) under `kvorum.io/`.
         """);
     assertGenerated(
         INTERNAL_PAGE,
