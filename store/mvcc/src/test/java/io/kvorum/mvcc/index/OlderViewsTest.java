@@ -123,9 +123,8 @@ class OlderViewsTest {
               assertThat(size.liveBytes()).isEqualTo((long) state.live * RECORD_BYTES);
             } while (!done.get());
           };
-      var readers =
-          CompletableFuture.allOf(
-              CompletableFuture.runAsync(read, pool), CompletableFuture.runAsync(read, pool));
+      var first = CompletableFuture.runAsync(read, pool);
+      var readers = CompletableFuture.allOf(first, CompletableFuture.runAsync(read, pool));
       try {
         churn(published);
       } finally {
