@@ -18,7 +18,6 @@ import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -113,7 +112,7 @@ public final class ExtensionFrames {
       var _ = channel.closeFuture().addListener(_ -> assembler.release());
     }
     receiver = newReceiver;
-    var _ = channel.pipeline().context(grpc).writeAndFlush(writeHeader(Unpooled.buffer(), 0, 0));
+    var _ = channel.pipeline().context(grpc).writeAndFlush(header(0, 0));
   }
 
   /** Returns how many frames have arrived, also of incomplete messages. Any thread may ask. */
@@ -133,25 +132,32 @@ public final class ExtensionFrames {
    */
   public void send(MessageLite message, Runnable readyAgain) {
     int size = message.getSerializedSize();
-    int frames = Math.max(1, Math.ceilDiv(size, PAYLOAD_BYTES_MAX));
-    // The headers share the buffer, because TLS would otherwise copy each frame to join its parts.
-    ByteBuf bytes = writeHeader(channel.alloc().heapBuffer(frames * HEADER_BYTES + size), size, 0);
+    ByteBuf bytes = channel.alloc().heapBuffer(HEADER_BYTES + size);
     try {
-      if (frames == 1) {
-        int start = bytes.arrayOffset() + HEADER_BYTES;
-        message.writeTo(CodedOutputStream.newInstance(bytes.array(), start, size));
-        bytes.writerIndex(HEADER_BYTES + size);
-      } else {
-        message.writeTo(new Framer(bytes, size));
-      }
-      // A write that fails closes the connection, because the next frame would be misread.
-      ChannelFuture written = channel.pipeline().context(grpc).writeAndFlush(bytes.retain());
-      awaitSent(written.addListener(ChannelFutureListener.CLOSE_ON_FAILURE), readyAgain);
+      // Most messages need one frame, so the first header shares their buffer.
+      writeHeader(bytes, size, 0);
+      int start = bytes.arrayOffset() + HEADER_BYTES;
+      message.writeTo(CodedOutputStream.newInstance(bytes.array(), start, size));
+      bytes.writerIndex(HEADER_BYTES + size);
+      awaitSent(writeFrames(bytes, size), readyAgain);
     } catch (IOException impossible) {
       throw new UncheckedIOException(impossible);
     } finally {
       bytes.release();
     }
+  }
+
+  private ChannelFuture writeFrames(ByteBuf bytes, int size) {
+    ChannelHandlerContext context = channel.pipeline().context(grpc);
+    int sent = Math.min(size, PAYLOAD_BYTES_MAX);
+    ByteBuf part = bytes.readRetainedSlice(HEADER_BYTES + sent);
+    // Any write that fails closes the connection, because the next frame would be misread.
+    for (; sent < size; sent += PAYLOAD_BYTES_MAX) {
+      var _ = context.write(part, context.voidPromise());
+      var _ = context.write(header(size, sent), context.voidPromise());
+      part = bytes.readRetainedSlice(Math.min(size - sent, PAYLOAD_BYTES_MAX));
+    }
+    return context.writeAndFlush(part).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
   }
 
   private void awaitSent(ChannelFuture last, Runnable readyAgain) {
@@ -166,6 +172,10 @@ public final class ExtensionFrames {
     }
   }
 
+  private static ByteBuf header(int messageBytes, int offset) {
+    return writeHeader(Unpooled.buffer(HEADER_BYTES), messageBytes, offset);
+  }
+
   /** Writes the header of the frame that begins at an offset of a message. */
   private static ByteBuf writeHeader(ByteBuf out, int messageBytes, int offset) {
     int left = messageBytes - offset;
@@ -173,34 +183,6 @@ public final class ExtensionFrames {
         .writeByte(TYPE)
         .writeByte(left <= PAYLOAD_BYTES_MAX ? LAST : 0)
         .writeInt(0);
-  }
-
-  /** Appends a message to its first header, and inserts the headers of the further frames. */
-  private static final class Framer extends OutputStream {
-    private final ByteBuf out;
-    private final int messageBytes;
-
-    Framer(ByteBuf out, int messageBytes) {
-      this.out = out;
-      this.messageBytes = messageBytes;
-    }
-
-    @Override
-    public void write(int value) {
-      write(new byte[] {(byte) value}, 0, 1);
-    }
-
-    @Override
-    public void write(byte[] source, int offset, int length) {
-      for (int done = 0; done < length; ) {
-        if (out.writerIndex() % RECORD_BYTES == 0) {
-          writeHeader(out, messageBytes, out.writerIndex() / RECORD_BYTES * PAYLOAD_BYTES_MAX);
-        }
-        int part = Math.min(length - done, RECORD_BYTES - out.writerIndex() % RECORD_BYTES);
-        out.writeBytes(source, offset + done, part);
-        done += part;
-      }
-    }
   }
 
   /** Joins the frames of each message. */

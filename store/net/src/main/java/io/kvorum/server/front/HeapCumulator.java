@@ -6,8 +6,8 @@ import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.ByteToMessageDecoder;
 
 /**
- * Copies the reads of one TLS connection into an array, which it reuses for small ones. The JDK
- * decrypts an array in place, but a direct buffer through several new arrays for each record.
+ * Copies the small reads of one TLS connection into an array that it reuses. The JDK decrypts an
+ * array in place, but a direct buffer through several new arrays for each record.
  */
 final class HeapCumulator implements ByteToMessageDecoder.Cumulator {
   static final int BYTES = 16 << 10;
@@ -17,12 +17,12 @@ final class HeapCumulator implements ByteToMessageDecoder.Cumulator {
 
   @Override
   public ByteBuf cumulate(ByteBufAllocator pool, ByteBuf earlier, ByteBuf read) {
-    int bytes = earlier.readableBytes() + read.readableBytes();
-    boolean reuse = bytes <= BYTES && reused.refCnt() == 1;
-    ByteBuf joined = reuse ? reused.clear().retain() : pool.heapBuffer(bytes);
-    joined.writeBytes(earlier).writeBytes(read);
+    if (earlier.isReadable() || reused.refCnt() > 1 || read.readableBytes() > BYTES) {
+      return ByteToMessageDecoder.MERGE_CUMULATOR.cumulate(pool, earlier, read);
+    }
+    reused.clear().writeBytes(read);
     earlier.release();
     read.release();
-    return joined;
+    return reused.retain();
   }
 }
