@@ -40,7 +40,7 @@ public final class BackupKeys {
   public static final Key<String> STORED_STATUS =
       annotation("kvorum.io/stored-status", JSON, OPERATOR);
 
-  /** A KvorumBackup has a summary of the deltas on it that no longer have an object. */
+  /** A KvorumBackup has a summary of the deltas on it that have lost their object. */
   public static final Key<String> DELTAS = annotation("kvorum.io/deltas", JSON, OPERATOR);
 
   /** The same KvorumBackup maps the names of those deltas to their IDs. */
