@@ -29,7 +29,7 @@ public final class LargeMember {
 
   /** Options that choose the collector or the young generation, or that must not run twice. */
   private static final String FIXED =
-      "-XX:[+-]Use\\w+GC|-Xmn.*|-XX:(Max)?New(Size|Ratio)=.*|-XX:(Flags|AOTCacheOutput)=.*"
+      "-XX:[+-](Use\\w+GC|AggressiveHeap)|-Xmn.*|-XX:(Max)?New(Size|Ratio)=.*|-XX:(Flags|AOTCacheOutput)=.*"
           + "|-(javaagent|agentlib|agentpath|Xrun|Dcom.sun.management|XX:StartFlightRecording).*";
 
   private LargeMember() {}
@@ -52,9 +52,12 @@ public final class LargeMember {
   @SuppressWarnings("SystemOut") // The log is not configured yet.
   static void restartWithG1(ProcessLimits limits) {
     List<String> given = ManagementFactory.getRuntimeMXBean().getInputArguments();
-    // jvm.options has -Xmn, and the launcher names the serial collector. The new JVM has more.
-    int own = System.getProperty("kvorum.collector.default") == null ? 1 : 2;
-    boolean free = given.stream().filter(option -> option.matches(FIXED)).count() == own;
+    // These come from jvm.options and from the launcher. The new JVM has more.
+    boolean launched = System.getProperty("kvorum.launcher") != null;
+    List<String> own = launched ? List.of("-Xmn32m", "-XX:+UseSerialGC") : List.of("-Xmn32m");
+    boolean free =
+        given.stream().filter(option -> option.matches(FIXED)).toList().equals(own)
+            && launched == Boolean.getBoolean("kvorum.collector.default");
     boolean heapIsSet = given.stream().anyMatch(o -> o.matches("-Xmx.*|-XX:Max(HeapSize|RAM)=.*"));
     // G1 copies with all cores, and returns memory only after a concurrent cycle.
     long youngMib = Math.min(Math.ceilDiv(limits.heapBytes(), 16 << 20), 128L * limits.cores());

@@ -59,6 +59,16 @@ class LargeMemberIT {
   }
 
   @ParameterizedTest
+  @CsvSource({"-XX:+AggressiveHeap", "@/dev/fd/7"})
+  void optionsThatMayChooseACollectorPreventTheRestart(String option) throws Exception {
+    String script = "KVORUM_JVM_OPTIONS=$1 exec \"$0\" --heartbeat-interval 9999 7< <(echo -Xss2m)";
+
+    run("-Xmx4g -XX:ActiveProcessorCount=2", "bash", "-c", script, LAUNCHER, option);
+
+    assertThat(temp.resolve("out.txt")).content().contains("9999").doesNotContain("G1PeriodicGC");
+  }
+
+  @ParameterizedTest
   @CsvSource({"--version", "version"})
   void otherCommandsDoNotRestart(String command) throws Exception {
     assertThat(run("-Xmx4g -XX:ActiveProcessorCount=2", LAUNCHER, command))

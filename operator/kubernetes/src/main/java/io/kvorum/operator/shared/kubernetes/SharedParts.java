@@ -92,9 +92,8 @@ public final class SharedParts extends BeanDeserializerModifier {
     }
   }
 
-  @SuppressWarnings("unchecked")
-  public // Equal parts have the same type.
-  synchronized <T> T shared(T part) {
+  @SuppressWarnings("unchecked") // Equal parts have the same type.
+  public synchronized <T> T shared(T part) {
     Object known = parts.computeIfAbsent(part, WeakReference::new).get();
     return known == null ? part : (T) known;
   }
