@@ -40,10 +40,14 @@ final class Blocks {
   /** The blocks below this number are in a chain or among the holes. */
   private int end;
 
+  /** All owners' numbers below this one are in use. */
+  private int usedBelow;
+
   /** Returns the first block of a new chain. */
   int create(StoredLeaf owner) {
-    int number = ownerNumbers.nextClearBit(0);
+    int number = ownerNumbers.nextClearBit(usedBelow);
     ownerNumbers.set(number);
+    usedBelow = number + 1;
     if (number == owners.size()) {
       owners.add(owner);
     } else {
@@ -82,6 +86,7 @@ final class Blocks {
     int number = ~free(first);
     owners.set(number, null);
     ownerNumbers.clear(number);
+    usedBelow = Math.min(usedBelow, number);
     shrink();
   }
 
