@@ -87,8 +87,8 @@ public record JobResult(
   /** The result in a termination message; empty when there is none in it. */
   public static Optional<JobResult> parse(String terminationMessage) {
     try {
-      // Without a result, the message is the end of the log, which can have other JSON.
-      return terminationMessage.startsWith("{") && READER.readTree(terminationMessage).has("ok") ? Optional.of(READER.readValue(terminationMessage)) : Optional.empty();
+      // Without a result, the message is the end of the log, which can begin with a line of progress.
+      return terminationMessage.startsWith("{") && !READER.readTree(terminationMessage).has("progress") ? Optional.of(READER.readValue(terminationMessage)) : Optional.empty();
     } catch (JsonProcessingException illegible) {
       return Optional.empty();
     }
