@@ -30,7 +30,8 @@ public final class LogCapture extends Handler implements AutoCloseable {
       for (int i = 0; i < pairs.length; i += 2) {
         line.append(' ').append(pairs[i]).append('=').append(pairs[i + 1]);
       }
-    } else if (entry.getThrown() != null) {
+    } else if (entry.getThrown() != null && !logger.getName().startsWith("io.kvorum.")) {
+      // A library may give its reason only as the exception.
       line.append(' ').append(entry.getThrown());
     }
     lines.add(line.toString());
