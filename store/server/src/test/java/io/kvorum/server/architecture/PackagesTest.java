@@ -27,7 +27,8 @@ final class PackagesTest {
         owners.computeIfAbsent(name, _ -> new TreeSet<>()).add(module);
       }
     }
-    assertThat(owners).containsKeys("io/kvorum/raft", "io/kvorum/operator", "io/kvorum/spring");
+    assertThat(owners)
+        .containsKeys("io/kvorum/raft", "io/kvorum/operator/cluster", "io/kvorum/spring");
     assertThat(owners.entrySet().stream().filter(entry -> entry.getValue().size() > 1))
         .as("packages in several modules; move the new classes to a package of their own module")
         .isEmpty();
