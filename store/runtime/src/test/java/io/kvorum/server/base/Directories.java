@@ -5,7 +5,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -16,30 +15,52 @@ public final class Directories {
   private Directories() {}
 
   /**
-   * Copies a directory with everything in it. The target may be an empty directory. The copy begins
-   * again if a running member renames or deletes a file meanwhile, as when it seals a segment.
+   * Copies a directory with everything in it, as of one moment. The target may be an empty
+   * directory. The copy begins again if a running member changes a file meanwhile, because a member
+   * takes files of different moments for a restore, and then waits for all voters.
    */
   public static void copy(Path from, Path to) throws IOException {
-    for (int attempt = 1; ; attempt++) {
-      List<Path> copied = new ArrayList<>();
-      try (Stream<Path> all = Files.walk(from)) {
-        for (Path path : all.toList()) {
-          Path target = to.resolve(from.relativize(path).toString());
-          if (Files.isDirectory(path)) {
-            Files.createDirectories(target);
-          } else {
-            copied.add(Files.copy(path, target));
-          }
-        }
+    for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+      if (copyUnchanged(from, to)) {
         return;
-      } catch (NoSuchFileException | UncheckedIOException vanished) {
-        if (attempt == ATTEMPTS_MAX) {
-          throw vanished;
-        }
-        for (Path file : copied) {
-          Files.delete(file);
+      }
+      if (Files.exists(to)) {
+        FileTrees.delete(to);
+      }
+    }
+    throw new IOException(from + " changed during each of " + ATTEMPTS_MAX + " copies");
+  }
+
+  private static boolean copyUnchanged(Path from, Path to) throws IOException {
+    try {
+      List<String> names = names(from);
+      for (String name : names) {
+        if (Files.isDirectory(from.resolve(name))) {
+          Files.createDirectories(to.resolve(name));
+        } else {
+          Files.copy(from.resolve(name), to.resolve(name));
         }
       }
+      for (String name : names) {
+        Path copy = to.resolve(name);
+        if (!Files.isDirectory(copy) && Files.mismatch(from.resolve(name), copy) >= 0) {
+          return false;
+        }
+      }
+      return names.equals(names(from));
+    } catch (NoSuchFileException vanished) {
+      return false;
+    } catch (UncheckedIOException unlisted) {
+      if (unlisted.getCause() instanceof NoSuchFileException) {
+        return false;
+      }
+      throw unlisted.getCause();
+    }
+  }
+
+  private static List<String> names(Path directory) throws IOException {
+    try (Stream<Path> all = Files.walk(directory)) {
+      return all.map(path -> directory.relativize(path).toString()).sorted().toList();
     }
   }
 }
