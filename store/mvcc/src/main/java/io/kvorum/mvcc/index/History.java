@@ -4,7 +4,7 @@ import java.util.Arrays;
 
 /**
  * The revisions of one often written key, oldest first. Immutable to its holders: appending shares the arrays and writes behind the end that older
- * holders know, which is safe because only the newest one is ever appended to, by the one writer, and readers get theirs under the monitor of a leaf.
+ * holders know, which is safe because only the newest one is ever appended to, by the one writer, and readers get theirs under the lock of a leaf.
  */
 final class History {
   private static final int FIRST_CAPACITY = 16;

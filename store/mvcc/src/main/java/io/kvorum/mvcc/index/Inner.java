@@ -1,5 +1,6 @@
 package io.kvorum.mvcc.index;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
@@ -7,18 +8,29 @@ import java.util.List;
 final class Inner extends Node {
   static final int FANOUT = 64;
 
+  /** Each split copies the joined separators, so longer ones stay apart. */
+  private static final int JOINED_BYTES_MAX = 256;
+
   private final Node[] children;
-  /** Separator i is above all keys of child i - 1 and not above any of child i; number 0 is not used. */
-  private final byte[][] separators;
+  /** The separators, one after the other, so that they are no objects. Separator i is above all keys of child i - 1 and not above any of child i; number 0 is empty. */
+  private final byte[] separators;
+
+  /** Where each separator ends. */
+  private final int[] ends;
+
+  /** The separators that are too long to be joined, at their numbers; null if there are none. */
+  private final byte[][] apart;
 
   /** Bytes that all separators share. */
   private final int shared;
 
   private final long[] heads;
 
-  private Inner(Node[] children, byte[][] separators, int shared, long[] heads) {
+  private Inner(Node[] children, byte[] separators, int[] ends, byte[][] apart, int shared, long[] heads) {
     this.children = children;
     this.separators = separators;
+    this.ends = ends;
+    this.apart = apart;
     this.shared = shared;
     this.heads = heads;
     long live = 0;
@@ -41,16 +53,25 @@ final class Inner extends Node {
    */
   static Inner of(List<Node> children, List<byte[]> separators) {
     int n = children.size();
-    byte[][] keys = new byte[n][];
+    int[] ends = new int[n];
+    byte[][] apart = null;
+    for (int i = 1; i < n; i++) {
+      ends[i] = ends[i - 1];
+      if (separators.get(i).length <= JOINED_BYTES_MAX) {
+        ends[i] += separators.get(i).length;
+      } else {
+        apart = apart == null ? new byte[n][] : apart;
+        apart[i] = separators.get(i);
+      }
+    }
+    int shared = n < 2 ? 0 : Bytes.commonPrefix(separators.get(1), separators.get(n - 1));
+    byte[] joined = new byte[ends[n - 1]];
     long[] heads = new long[n];
     for (int i = 1; i < n; i++) {
-      keys[i] = separators.get(i);
+      System.arraycopy(separators.get(i), 0, joined, ends[i - 1], ends[i] - ends[i - 1]);
+      heads[i] = Bytes.head(separators.get(i), shared);
     }
-    int shared = n < 3 ? n < 2 ? 0 : keys[1].length : Bytes.commonPrefix(keys[1], keys[n - 1]);
-    for (int i = 1; i < n; i++) {
-      heads[i] = Bytes.head(keys[i], shared);
-    }
-    return new Inner(children.toArray(new Node[0]), keys, shared, heads);
+    return new Inner(children.toArray(new Node[0]), joined, ends, apart, shared, heads);
   }
 
   int size() {
@@ -62,7 +83,19 @@ final class Inner extends Node {
   }
 
   byte[] separator(int i) {
-    return separators[i];
+    return isApart(i) ? apart[i] : Arrays.copyOfRange(separators, i == 0 ? 0 : ends[i - 1], ends[i]);
+  }
+
+  private boolean isApart(int i) {
+    return apart != null && apart[i] != null;
+  }
+
+  /** Compares a key with a separator, from one offset to another or to their ends. */
+  private int compare(byte[] key, int i, int from, int to) {
+    byte[] data = isApart(i) ? apart[i] : separators;
+    int start = isApart(i) ? 0 : ends[i - 1];
+    int length = isApart(i) ? data.length : ends[i] - start;
+    return Arrays.compareUnsigned(key, from, Math.min(key.length, to), data, start + from, start + Math.min(length, to));
   }
 
   /** The only child in which a key can be. */
@@ -71,7 +104,7 @@ final class Inner extends Node {
     if (n == 1) {
       return 0;
     }
-    int order = Arrays.compareUnsigned(key, 0, Math.min(key.length, shared), separators[1], 0, shared);
+    int order = compare(key, 1, 0, shared);
     if (order != 0) {
       return order < 0 ? 0 : n - 1;
     }
@@ -82,8 +115,7 @@ final class Inner extends Node {
       int middle = (low + high) >>> 1;
       int c = Long.compareUnsigned(heads[middle], head);
       if (c == 0) {
-        byte[] separator = separators[middle];
-        c = Arrays.compareUnsigned(separator, shared, separator.length, key, shared, key.length);
+        c = -compare(key, middle, shared, Integer.MAX_VALUE);
       }
       if (c <= 0) {
         low = middle + 1;
@@ -98,26 +130,29 @@ final class Inner extends Node {
   Inner withChild(int i, Node child) {
     Node[] nextChildren = children.clone();
     nextChildren[i] = child;
-    return new Inner(nextChildren, separators, shared, heads);
+    return new Inner(nextChildren, separators, ends, apart, shared, heads);
   }
 
   /** A copy in which one child became two. */
   Inner withSplit(int i, Node left, byte[] separator, Node right) {
-    int n = children.length;
-    Node[] nextChildren = new Node[n + 1];
-    byte[][] nextSeparators = new byte[n + 1][];
-    System.arraycopy(children, 0, nextChildren, 0, i);
-    System.arraycopy(separators, 0, nextSeparators, 0, i + 1);
-    nextChildren[i] = left;
-    nextChildren[i + 1] = right;
-    nextSeparators[i + 1] = separator;
-    System.arraycopy(children, i + 1, nextChildren, i + 2, n - i - 1);
-    System.arraycopy(separators, i + 1, nextSeparators, i + 2, n - i - 1);
-    return of(List.of(nextChildren), Arrays.asList(nextSeparators));
+    List<Node> nextChildren = new ArrayList<>(Arrays.asList(children));
+    nextChildren.set(i, left);
+    nextChildren.add(i + 1, right);
+    List<byte[]> nextSeparators = separators(0, children.length);
+    nextSeparators.add(i + 1, separator);
+    return of(nextChildren, nextSeparators);
+  }
+
+  private List<byte[]> separators(int from, int to) {
+    List<byte[]> all = new ArrayList<>(to - from + 1);
+    for (int i = from; i < to; i++) {
+      all.add(separator(i));
+    }
+    return all;
   }
 
   /** The children from one position to another as a node of their own. */
   Inner part(int from, int to) {
-    return of(Arrays.asList(children).subList(from, to), Arrays.asList(separators).subList(from, to));
+    return of(Arrays.asList(children).subList(from, to), separators(from, to));
   }
 }

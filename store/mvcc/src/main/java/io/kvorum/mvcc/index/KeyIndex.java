@@ -17,7 +17,7 @@ import java.util.function.UnaryOperator;
 public final class KeyIndex {
   private static final int MAX_HEIGHT = 16;
 
-  private final Blocks blocks = new Blocks();
+  private final Slots storage = new Slots();
   private Node root;
   /** Inner levels above the leaves. */
   private int height;
@@ -50,21 +50,21 @@ public final class KeyIndex {
   }
 
   StoredLeaf store(Leaf content) {
-    StoredLeaf created = new StoredLeaf(blocks, generation, content);
+    StoredLeaf created = new StoredLeaf(storage, generation, content);
     heapBytes += created.heapBytes();
     return created;
   }
 
-  /** Each leaf that leaves the tree must pass here, or its blocks are lost. */
+  /** Each leaf that leaves the tree must pass here, or its slot is lost. */
   void retire(StoredLeaf removed) {
     heapBytes -= removed.heapBytes();
-    removed.retire();
+    removed.retire(storage);
   }
 
   /**
    * Finds a key, for reading its revisions and for {@link #add}.
    *
-   * @param into stands before the key's newest revision when it is found
+   * @param into stands before the key's newest revision when it is found, and can move on until the next change
    * @return whether the key has any revision
    */
   public boolean seek(byte[] key, RevisionCursor into) {
@@ -77,7 +77,7 @@ public final class KeyIndex {
       node = inner.child(slot);
     }
     stored = (StoredLeaf) node;
-    leaf = stored.read();
+    leaf = stored.peek();
     soughtKey = key;
     position = leaf.find(key);
     if (position < 0) {
@@ -97,34 +97,41 @@ public final class KeyIndex {
     if (leaf == null) {
       throw new IllegalStateException("no key was sought");
     }
-    Leaf next =
+    Leaf.Edit edit =
         position >= 0
-            ? leaf.withRevision(position, main, sub, tombstone, recordBytes)
-            : leaf.withKey(-position - 1, soughtKey, main, sub, tombstone, recordBytes);
-    liveKeyBytes += (next.live() - leaf.live()) * soughtKey.length;
+            ? leaf.addRevision(position, main, sub, tombstone, recordBytes)
+            : leaf.addKey(-position - 1, soughtKey, main, sub, tombstone, recordBytes);
+    liveKeyBytes += (edit.sums().live() - leaf.live()) * soughtKey.length;
     longestKeyBytes = Math.max(longestKeyBytes, soughtKey.length);
-    replaceSought(next);
+    editSought(edit);
   }
 
-  private void replaceSought(Leaf next) {
+  private void editSought(Leaf.Edit edit) {
     boolean appended = -position - 1 == leaf.size();
-    if (next.oversized()) {
-      retire(stored);
-      split(next, appended);
+    if (leaf.isOversizedBy(edit)) {
+      split(retireSought(edit), appended);
     } else if ((appended || position == -1) && stored.generation() != generation) {
       // In an older view, a key beyond those of this leaf may belong to a neighbour that has been removed since.
-      retire(stored);
-      replace(height - 1, store(next));
+      replace(height - 1, store(retireSought(edit)));
     } else {
       heapBytes -= stored.heapBytes();
-      stored.write(next);
+      stored.apply(storage, leaf, edit);
       heapBytes += stored.heapBytes();
+      Leaf.Sums before = leaf.sums();
+      Leaf.Sums after = edit.sums();
       for (int level = 0; level < height; level++) {
-        path[level].add(next.live() - leaf.live(), next.liveBytes() - leaf.liveBytes(), next.storedBytes() - leaf.storedBytes(), next.newest());
+        path[level].add(after.live() - before.live(), after.liveBytes() - before.liveBytes(), after.storedBytes() - before.storedBytes(), after.newest());
       }
     }
     leaf = null;
     soughtKey = null;
+  }
+
+  /** Returns the edited content, which is copied before another leaf takes the slot. */
+  private Leaf retireSought(Leaf.Edit edit) {
+    Leaf edited = leaf.with(edit);
+    retire(stored);
+    return edited;
   }
 
   /** Deletes consecutive live keys, and copies each of their leaves only once. */
@@ -144,7 +151,7 @@ public final class KeyIndex {
           builder.addFrom(leaf, i);
         }
       }
-      replaceSought(builder.build());
+      editSought(leaf.replaceBy(builder.build()));
     }
   }
 

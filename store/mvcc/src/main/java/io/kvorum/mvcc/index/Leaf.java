@@ -13,74 +13,72 @@ final class Leaf {
   static final int MAX_KEYS = 64;
   static final int MAX_BYTES = 12 << 10;
 
-  static final Leaf EMPTY = new Leaf(Bytes.EMPTY, 0, Bytes.EMPTY, null, new Sums(0, 0, 0), 0, true);
+  static final Leaf EMPTY = new Leaf(Bytes.EMPTY, 0, Bytes.EMPTY, 0, null, new Sums(0, 0, 0, 0, true));
 
   private final byte[] prefix;
   private final int size;
   private final byte[] data;
 
-  /** Where each entry begins in data, and then the end of data. */
+  /** Where each entry begins in data, and then the end of the last one. */
   private final int[] starts;
 
   /** Null, or per entry the spilled revisions or null. */
   private final History[] spill;
 
-  private final int live;
-  private final long liveBytes;
-  private final long storedBytes;
-  private final boolean plain;
-  private final long newest;
+  private final Sums sums;
 
-  /**
-   * @param newest highest main revision
-   * @param plain each key has exactly one revision, a put: nothing here can ever be compacted
-   */
-  Leaf(byte[] prefix, int size, byte[] data, History[] spill, Sums sums, long newest, boolean plain) {
+  /** @param start where the entries begin in data; 0 unless that is a slab */
+  Leaf(byte[] prefix, int size, byte[] data, int start, History[] spill, Sums sums) {
     this.prefix = prefix;
     this.size = size;
     this.data = data;
     this.spill = spill;
-    this.live = sums.live;
-    this.liveBytes = sums.liveBytes;
-    this.storedBytes = sums.storedBytes;
-    this.newest = newest;
-    this.plain = plain;
+    this.sums = sums;
     this.starts = new int[size + 1];
+    starts[0] = start;
     for (int i = 0; i < size; i++) {
       int list = listStart(i);
       starts[i + 1] = list + data[list - 1];
     }
   }
 
-  /** As {@link Node} defines them. */
-  record Sums(int live, long liveBytes, long storedBytes) {}
+  /**
+   * As {@link Node} defines them.
+   *
+   * @param plain each key has exactly one revision, a put: nothing here can ever be compacted
+   */
+  record Sums(int live, long liveBytes, long storedBytes, long newest, boolean plain) {}
+
+  /** Replaces a part of a leaf's data by some bytes. The other components describe the leaf afterwards. */
+  @SuppressWarnings("ArrayRecordComponent")
+  record Edit(int from, int to, byte[] bytes, byte[] prefix, int size, History[] spill, Sums sums) {
+    int growth() {
+      return bytes.length - (to - from);
+    }
+  }
 
   int size() {
     return size;
   }
 
+  Sums sums() {
+    return sums;
+  }
+
   long live() {
-    return live;
-  }
-
-  long liveBytes() {
-    return liveBytes;
-  }
-
-  long storedBytes() {
-    return storedBytes;
+    return sums.live;
   }
 
   long newest() {
-    return newest;
+    return sums.newest;
   }
 
   boolean plain() {
-    return plain;
+    return sums.plain;
   }
 
   int bytes() {
-    return data.length;
+    return starts[size] - starts[0];
   }
 
   /** Estimates the heap of the spilled revisions of the keys from one position to before another. */
@@ -92,8 +90,8 @@ final class Leaf {
     return bytes;
   }
 
-  boolean oversized() {
-    return size > MAX_KEYS || size > 1 && data.length > MAX_BYTES;
+  boolean isOversizedBy(Edit edit) {
+    return edit.size > MAX_KEYS || edit.size > 1 && bytes() + edit.growth() > MAX_BYTES;
   }
 
   /** Position of a key, or -(position where it belongs) - 1. */
@@ -145,7 +143,7 @@ final class Leaf {
 
   /** Whether the newest revision of a key is a put. */
   boolean liveNewest(int i) {
-    if (live == size) {
+    if (sums.live == size) {
       return true;
     }
     if (spill != null && spill[i] != null) {
@@ -155,17 +153,17 @@ final class Leaf {
     return (data[listStart(i)] & RevisionCursor.TOMBSTONE) == 0;
   }
 
-  /** A copy in which the key at a position has one newer revision. */
-  Leaf withRevision(int i, long main, int sub, boolean tombstone, int recordBytes) {
+  /** Returns the edit that gives the key at a position one newer revision. */
+  Edit addRevision(int i, long main, int sub, boolean tombstone, int recordBytes) {
     RevisionCursor cursor = new RevisionCursor();
     revisions(i, cursor);
     cursor.next();
-    Sums sums = cursor.tombstone() ? sumsWith(0, 0, tombstone, recordBytes) : sumsWith(1, cursor.length(), tombstone, recordBytes);
+    Sums next = cursor.tombstone() ? sumsWith(0, 0, main, tombstone, recordBytes, false) : sumsWith(1, cursor.length(), main, tombstone, recordBytes, false);
     int listStart = listStart(i);
     if (spill != null && spill[i] != null) {
       History[] nextSpill = spill.clone();
       nextSpill[i] = spill[i].append(main, sub, tombstone, recordBytes);
-      return new Leaf(prefix, size, data, nextSpill, sums, main, false);
+      return new Edit(listStart, listStart, Bytes.EMPTY, prefix, size, nextSpill, next);
     }
     byte[] list = RevisionList.prepend(data, listStart, end(i), main, sub, tombstone, recordBytes);
     History[] nextSpill = spill;
@@ -175,17 +173,20 @@ final class Leaf {
       nextSpill[i] = History.of(cursor);
       list = Bytes.EMPTY;
     }
-    byte[] nextData = splice(listStart, end(i), list);
-    nextData[listStart - 1] = (byte) list.length;
-    return new Leaf(prefix, size, nextData, nextSpill, sums, main, false);
+    byte[] withLength = new byte[1 + list.length];
+    withLength[0] = (byte) list.length;
+    System.arraycopy(list, 0, withLength, 1, list.length);
+    return new Edit(listStart - 1, end(i), withLength, prefix, size, nextSpill, next);
   }
 
-  private Sums sumsWith(int replacedKeys, int replacedBytes, boolean tombstone, int recordBytes) {
-    return new Sums(live - replacedKeys + (tombstone ? 0 : 1), liveBytes - replacedBytes + (tombstone ? 0 : recordBytes), storedBytes + recordBytes);
+  private Sums sumsWith(int replacedKeys, int replacedBytes, long main, boolean tombstone, int recordBytes, boolean plain) {
+    int live = sums.live - replacedKeys + (tombstone ? 0 : 1);
+    long liveBytes = sums.liveBytes - replacedBytes + (tombstone ? 0 : recordBytes);
+    return new Sums(live, liveBytes, sums.storedBytes + recordBytes, Math.max(sums.newest, main), plain);
   }
 
-  /** A copy with one more key, at the position where it belongs. */
-  Leaf withKey(int i, byte[] key, long main, int sub, boolean tombstone, int recordBytes) {
+  /** Returns the edit that adds a key, at the position where it belongs. */
+  Edit addKey(int i, byte[] key, long main, int sub, boolean tombstone, int recordBytes) {
     byte[] list = RevisionList.single(main, sub, tombstone, recordBytes);
     int shared = prefix.length;
     if (size == 0 || Arrays.mismatch(key, 0, Math.min(key.length, shared), prefix, 0, shared) >= 0) {
@@ -193,7 +194,7 @@ final class Leaf {
       builder.addAll(this, 0, i);
       builder.add(key, list, 0, list.length, null);
       builder.addAll(this, i, size);
-      return builder.build();
+      return replaceBy(builder.build());
     }
     byte[] entry = new byte[entryBytes(key.length - shared, list.length)];
     writeEntry(entry, 0, key, shared, list, 0, list.length);
@@ -203,8 +204,22 @@ final class Leaf {
       System.arraycopy(spill, 0, nextSpill, 0, i);
       System.arraycopy(spill, i, nextSpill, i + 1, size - i);
     }
-    byte[] nextData = splice(start(i), start(i), entry);
-    return new Leaf(prefix, size + 1, nextData, nextSpill, sumsWith(0, 0, tombstone, recordBytes), Math.max(newest, main), plain && !tombstone);
+    return new Edit(start(i), start(i), entry, prefix, size + 1, nextSpill, sumsWith(0, 0, main, tombstone, recordBytes, sums.plain && !tombstone));
+  }
+
+  /** Returns the edit that replaces everything by a leaf from a builder. */
+  Edit replaceBy(Leaf built) {
+    return new Edit(starts[0], starts[size], built.data, built.prefix, built.size, built.spill, built.sums);
+  }
+
+  /** Returns an edited copy. */
+  Leaf with(Edit edit) {
+    byte[] out = new byte[bytes() + edit.growth()];
+    int before = edit.from - starts[0];
+    System.arraycopy(data, starts[0], out, 0, before);
+    System.arraycopy(edit.bytes, 0, out, before, edit.bytes.length);
+    System.arraycopy(data, edit.to, out, before + edit.bytes.length, starts[size] - edit.to);
+    return new Leaf(edit.prefix, edit.size, out, 0, edit.spill == null ? null : edit.spill.clone(), edit.sums);
   }
 
   static int entryBytes(int suffixBytes, int listBytes) {
@@ -272,14 +287,8 @@ final class Leaf {
     return spill == null ? null : spill[i];
   }
 
-  /** Returns a copy of the spilled revisions, in the given array if it has the right length; null if there are none. */
-  History[] spill(History[] reused) {
-    if (spill == null) {
-      return null;
-    }
-    History[] copy = reused != null && reused.length == size ? reused : new History[size];
-    System.arraycopy(spill, 0, copy, 0, size);
-    return copy;
+  History[] spill() {
+    return spill;
   }
 
   byte[] prefix() {
@@ -319,13 +328,5 @@ final class Leaf {
       length |= (next & 0x7f) << shift;
     }
     return length;
-  }
-
-  private byte[] splice(int from, int to, byte[] replacement) {
-    byte[] out = new byte[data.length - (to - from) + replacement.length];
-    System.arraycopy(data, 0, out, 0, from);
-    System.arraycopy(replacement, 0, out, from, replacement.length);
-    System.arraycopy(data, to, out, from + replacement.length, data.length - to);
-    return out;
   }
 }

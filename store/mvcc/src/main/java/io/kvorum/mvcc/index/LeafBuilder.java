@@ -114,7 +114,7 @@ final class LeafBuilder {
       storedBytes += cursor.totalLength();
       listStart = listEnds[i];
     }
-    Leaf leaf = new Leaf(prefix, size, data, spills ? Arrays.copyOf(spill, size) : null, new Leaf.Sums(live, liveBytes, storedBytes), newest, plain);
+    Leaf leaf = new Leaf(prefix, size, data, 0, spills ? Arrays.copyOf(spill, size) : null, new Leaf.Sums(live, liveBytes, storedBytes, newest, plain));
     clear();
     return leaf;
   }

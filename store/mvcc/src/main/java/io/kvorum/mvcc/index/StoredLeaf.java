@@ -1,92 +1,180 @@
 package io.kvorum.mvcc.index;
 
+import java.util.Arrays;
+
 /**
- * A leaf in the tree. Its entries are in {@link Blocks}, and everybody works on a short-lived
- * {@link Leaf} that is copied from there. The writer stores the changed copy over the old entries,
- * so a write leaves nothing behind for the old generation.
+ * A leaf in the tree. Its prefix and entries are in one of the {@link Slots}. Readers work on a
+ * short-lived {@link Leaf} that is copied from there. The writer changes the slot in place, so a
+ * write leaves nothing behind for the old generation.
  *
- * <p>The monitor is held only to copy one leaf, or by the writer to move a slab's worth of blocks.
+ * <p>The lock is held only to copy or change one leaf, or by the writer to move a page of them.
  */
 final class StoredLeaf extends Node {
-  /** This object, the header of its prefix, its separator and its share of the nodes above. */
+  /** This object, its separator and its share of its page and of the nodes above. */
   private static final int OVERHEAD_BYTES = 160;
 
-  /** Only very long keys make more, and readers share those entries instead of copying them. */
-  private static final int COPIED_BYTES_MAX = 2 * Leaf.MAX_BYTES;
+  private static final int CACHE_LINE_BYTES = 64;
 
-  private final Blocks blocks;
+  private final Object lock;
 
   /** How often the index had been pruned when this leaf was created. */
   private final int generation;
 
-  /** Only {@link Blocks} changes it. It is void once the leaf is retired. */
-  int firstBlock;
+  /** The content of a leaf without a slot, which is retired or has very long keys. */
+  private Leaf unstored = Leaf.EMPTY;
 
-  private byte[] prefix;
-
-  /** Null while the entries are in the blocks. */
-  private byte[] entries;
-
+  private Slots.Page page;
+  private int slot;
+  private byte[] slab;
+  private int offset;
+  private int prefixBytes;
+  private int entryBytes;
   private History[] spill;
-  private int length;
   private int size;
   private boolean plain;
 
-  StoredLeaf(Blocks blocks, int generation, Leaf content) {
-    this.blocks = blocks;
+  /** It only keeps the compiler from dropping the reads of {@link #peek}. */
+  @SuppressWarnings("UnusedVariable")
+  private byte prefetched;
+
+  StoredLeaf(Slots slots, int generation, Leaf content) {
+    this.lock = slots.nextLock();
     this.generation = generation;
-    this.firstBlock = blocks.create(this);
-    write(content);
+    write(slots, content);
   }
 
-  synchronized Leaf read() {
-    return new Leaf(
-        prefix,
-        size,
-        entries != null ? entries : blocks.read(firstBlock, length),
-        spill == null ? null : spill.clone(),
-        new Leaf.Sums((int) live(), liveBytes(), storedBytes()),
-        newest(),
-        plain);
-  }
-
-  /** Replaces the content by one that only adds newer revisions to it. */
-  synchronized void write(Leaf content) {
-    length = content.bytes();
-    entries = length > COPIED_BYTES_MAX ? content.data() : null;
-    blocks.write(firstBlock, entries == null ? content.data() : Bytes.EMPTY);
-    prefix = content.prefix();
-    size = content.size();
-    plain = content.plain();
-    spill = content.spill(spill);
-    add(
-        content.live() - live(),
-        content.liveBytes() - liveBytes(),
-        content.storedBytes() - storedBytes(),
-        content.newest());
-  }
-
-  /**
-   * Frees the blocks of a leaf that has left the writer's tree. Older views may still read it, so
-   * its entries move to an array that the garbage collector frees with the last of those views.
-   */
-  synchronized void retire() {
-    if (entries == null) {
-      entries = blocks.read(firstBlock, length);
+  Leaf read() {
+    synchronized (lock) {
+      if (unstored != null) {
+        return unstored;
+      }
+      byte[] copy = Arrays.copyOfRange(slab, offset + prefixBytes, end());
+      return leaf(copy, 0, spill == null ? null : spill.clone());
     }
-    blocks.delete(firstBlock);
   }
 
   /** Estimates the heap of this leaf with its spilled revisions. */
-  synchronized long heapBytes() {
-    long bytes = OVERHEAD_BYTES + prefix.length + Blocks.heapBytes(length);
-    for (int i = 0; spill != null && i < size; i++) {
-      bytes += spill[i] == null ? 0 : spill[i].heapBytes();
+  long heapBytes() {
+    synchronized (lock) {
+      int length = prefixBytes + entryBytes;
+      long bytes = OVERHEAD_BYTES + (length > Slots.PAGE_BYTES ? length : Slots.slotBytes(length));
+      for (int i = 0; spill != null && i < size; i++) {
+        bytes += spill[i] == null ? 0 : spill[i].heapBytes();
+      }
+      return bytes;
     }
-    return bytes;
   }
 
   // Only the writer may call the following methods.
+
+  /** Returns the content without a copy. It is void after any change of the index. */
+  Leaf peek() {
+    if (unstored != null) {
+      return unstored;
+    }
+    // These cache misses overlap. Those of the walk from one entry to the next would not.
+    for (int at = offset; at < end(); at += CACHE_LINE_BYTES) {
+      prefetched ^= slab[at];
+    }
+    return leaf(slab, offset + prefixBytes, spill);
+  }
+
+  private Leaf leaf(byte[] data, int start, History[] spilled) {
+    byte[] prefix = Arrays.copyOfRange(slab, offset, offset + prefixBytes);
+    Leaf.Sums sums = new Leaf.Sums((int) live(), liveBytes(), storedBytes(), newest(), plain);
+    return new Leaf(prefix, size, data, start, spilled, sums);
+  }
+
+  /** Applies an edit of what {@link #peek} has returned. It may only add newer revisions. */
+  void apply(Slots slots, Leaf present, Leaf.Edit edit) {
+    synchronized (lock) {
+      if (edit.prefix() != present.prefix() || !fits(prefixBytes + entryBytes + edit.growth())) {
+        write(slots, present.with(edit));
+        return;
+      }
+      System.arraycopy(slab, edit.to(), slab, edit.to() + edit.growth(), end() - edit.to());
+      System.arraycopy(edit.bytes(), 0, slab, edit.from(), edit.bytes().length);
+      entryBytes += edit.growth();
+      describe(edit.size(), edit.spill(), edit.sums());
+    }
+  }
+
+  private boolean fits(int length) {
+    return unstored == null
+        && length <= Slots.PAGE_BYTES
+        && Slots.slotBytes(length) == Slots.slotBytes(prefixBytes + entryBytes);
+  }
+
+  /** The content must be a copy, because slots move here. */
+  private void write(Slots slots, Leaf content) {
+    int length = content.prefix().length + content.bytes();
+    if (!fits(length)) {
+      leaveSlot(slots, content);
+      if (length <= Slots.PAGE_BYTES) {
+        slots.allocate(this, length);
+        unstored = null;
+      }
+    }
+    prefixBytes = content.prefix().length;
+    entryBytes = content.bytes();
+    if (unstored == null) {
+      System.arraycopy(content.prefix(), 0, slab, offset, prefixBytes);
+      System.arraycopy(content.data(), 0, slab, offset + prefixBytes, entryBytes);
+    }
+    describe(content.size(), content.spill(), content.sums());
+  }
+
+  private void describe(int newSize, History[] spilled, Leaf.Sums sums) {
+    if (spilled != null && spill != null && newSize == size) {
+      // A new array would be garbage in the old generation after the next write.
+      System.arraycopy(spilled, 0, spill, 0, size);
+    } else if (spilled != spill) {
+      spill = spilled == null ? null : spilled.clone();
+    }
+    size = newSize;
+    plain = sums.plain();
+    add(
+        sums.live() - live(),
+        sums.liveBytes() - liveBytes(),
+        sums.storedBytes() - storedBytes(),
+        sums.newest());
+  }
+
+  /**
+   * Frees the slot of a leaf that has left the writer's tree. Older views may still read it, so its
+   * content moves to a copy that the garbage collector frees with the last of those views.
+   */
+  void retire(Slots slots) {
+    synchronized (lock) {
+      leaveSlot(slots, read());
+    }
+  }
+
+  private void leaveSlot(Slots slots, Leaf content) {
+    if (unstored == null) {
+      slots.free(page, slot);
+    }
+    unstored = content;
+    page = null;
+    slab = null;
+  }
+
+  /** Takes its content along, if it has a slot. */
+  void moveTo(Slots.Page newPage, int newSlot, byte[] newSlab, int newOffset) {
+    synchronized (lock) {
+      if (unstored == null) {
+        System.arraycopy(slab, offset, newSlab, newOffset, prefixBytes + entryBytes);
+      }
+      page = newPage;
+      slot = newSlot;
+      slab = newSlab;
+      offset = newOffset;
+    }
+  }
+
+  private int end() {
+    return offset + prefixBytes + entryBytes;
+  }
 
   int generation() {
     return generation;
@@ -97,7 +185,7 @@ final class StoredLeaf extends Node {
   }
 
   int bytes() {
-    return length;
+    return entryBytes;
   }
 
   /** Whether each key has exactly one revision, a put, so that nothing can be compacted. */

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
+import com.sun.management.ThreadMXBean;
+import java.lang.management.ManagementFactory;
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -16,6 +18,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Counts what the index holds on the heap, by walking its objects as a garbage collector does. */
@@ -73,13 +76,44 @@ class IndexHeapTest {
   }
 
   @Test
+  void anUpdateDoesNotCopyItsLeaf() {
+    fill();
+    List<byte[]> keys = IntStream.range(0, WRITES).mapToObj(IndexHeapTest::key).toList();
+    assertThat(allocatedByWriting(keys) / WRITES).isLessThan(1_000);
+  }
+
+  @Test
+  void aSplitCopiesNoLongSeparators() {
+    int keyBytes = 200_000;
+    List<byte[]> keys = new ArrayList<>();
+    for (int i = 0; i < 60; i++) {
+      byte[] key = new byte[keyBytes];
+      key[keyBytes - 2 * Leaf.MAX_BYTES] = (byte) i;
+      keys.add(key);
+    }
+    assertThat(allocatedByWriting(keys) / keys.size()).isLessThan(12 * keyBytes);
+    assertThat(TreeInvariants.check(index.current())).isEqualTo(keys.size());
+  }
+
+  private long allocatedByWriting(List<byte[]> keys) {
+    ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    RevisionCursor cursor = new RevisionCursor();
+    long before = threads.getCurrentThreadAllocatedBytes();
+    for (byte[] key : keys) {
+      index.seek(key, cursor);
+      index.add(++main, 0, false, 100);
+    }
+    return threads.getCurrentThreadAllocatedBytes() - before;
+  }
+
+  @Test
   void nearlyAllOfTheIndexIsInLargeArrays() {
     fill();
     IdentityHashMap<Object, Long> objects = reachable(index);
     long all = bytes(objects);
     objects.values().removeIf(size -> size >= 128 << 10);
     assertThat(bytes(objects)).isLessThan(all / 10);
-    assertThat(objects.size()).isLessThan(KEYS / 12);
+    assertThat(objects.size()).isLessThan(KEYS / 30);
   }
 
   @Test

@@ -46,7 +46,7 @@ class KeyIndexModelTest {
         return ("/registry/" + kind + "/ns" + random.nextInt(4) + "/name-" + random.nextInt(40)).getBytes(StandardCharsets.UTF_8);
       }
     },
-    /** Some keys of kilobytes, so that leaves split by size and stay outside the blocks. */
+    /** Some keys of kilobytes, so that leaves split by size and stay outside the slabs. */
     LONG {
       @Override
       byte[] key(Random random) {

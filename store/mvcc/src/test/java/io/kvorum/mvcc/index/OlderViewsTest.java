@@ -105,7 +105,7 @@ class OlderViewsTest {
 
   private record Published(IndexView view, int live) {}
 
-  /** Each round fills the index and empties it, so leaves split and merge, and blocks move. */
+  /** Each round fills the index and empties it, so leaves split and merge, and slots move. */
   @Test
   void concurrentReadersSeeTheStateOfTheirView() throws Exception {
     System.out.println("seed " + SEED);

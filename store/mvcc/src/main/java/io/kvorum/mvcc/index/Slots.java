@@ -1,0 +1,114 @@
+package io.kvorum.mvcc.index;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Holds the content of all leaves of an index in a few large arrays, the slabs. A garbage collector
+ * has nothing to trace in them, and a write changes them in place.
+ *
+ * <p>A slab has 16 pages, and a page has slots of one size. A leaf owns one slot. No holes remain:
+ * the last slot of that size moves into a freed slot, and the last page into a freed page. The heap
+ * therefore shrinks with the index.
+ *
+ * <p>Only the index's writer calls this class.
+ */
+final class Slots {
+  /**
+   * The native executable never moves an array of 128 KiB or more. With its header, a slab stays
+   * below 256 KiB, so that slabs fill the regions of G1.
+   */
+  static final int PAGE_BYTES = 16_368;
+
+  private static final int SLAB_PAGES = 16;
+  private static final int PAGE_SLOTS_MAX = 64;
+
+  /** The native executable would add an object to each leaf whose own monitor is used. */
+  private static final int LOCKS = 256;
+
+  private final List<Object> locks = Stream.generate(Object::new).limit(LOCKS).toList();
+  private final List<byte[]> slabs = new ArrayList<>();
+  private final List<Page> pages = new ArrayList<>();
+
+  /** For each number of slots, the one page that has free ones, or null. */
+  private final Page[] partial = new Page[PAGE_SLOTS_MAX + 1];
+
+  private int nextLock;
+
+  /** The first slots of a page are in use. */
+  static final class Page {
+    private final StoredLeaf[] owners;
+    private int used;
+    private int number;
+
+    private Page(int slots, int number) {
+      this.owners = new StoredLeaf[slots];
+      this.number = number;
+    }
+  }
+
+  /** Returns the size of the slot for content of this length, which is at most a page. */
+  static int slotBytes(int length) {
+    int slots = Math.min(PAGE_SLOTS_MAX, PAGE_BYTES / Math.max(1, length));
+    // Four significant bits leave at most an eighth of a small slot empty, with few sizes.
+    return PAGE_BYTES / (slots & -Math.max(1, Integer.highestOneBit(slots) / 8));
+  }
+
+  /** Returns the lock for a new leaf. */
+  Object nextLock() {
+    nextLock = (nextLock + 1) % LOCKS;
+    return locks.get(nextLock);
+  }
+
+  /** Gives a leaf without content a slot. */
+  void allocate(StoredLeaf owner, int length) {
+    int slots = PAGE_BYTES / slotBytes(length);
+    Page page = partial[slots];
+    if (page == null) {
+      page = new Page(slots, pages.size());
+      pages.add(page);
+      if (page.number / SLAB_PAGES == slabs.size()) {
+        slabs.add(new byte[SLAB_PAGES * PAGE_BYTES]);
+      }
+    }
+    place(owner, page, page.used++);
+    partial[slots] = page.used == slots ? null : page;
+  }
+
+  void free(Page page, int slot) {
+    int slots = page.owners.length;
+    Page source = partial[slots] == null ? page : partial[slots];
+    int last = --source.used;
+    if (source != page || last != slot) {
+      place(source.owners[last], page, slot);
+    }
+    source.owners[last] = null;
+    partial[slots] = last == 0 ? null : source;
+    if (last == 0) {
+      free(source);
+    }
+  }
+
+  private void free(Page empty) {
+    Page last = pages.removeLast();
+    if (last != empty) {
+      last.number = empty.number;
+      pages.set(last.number, last);
+      for (int slot = 0; slot < last.used; slot++) {
+        place(last.owners[slot], last, slot);
+      }
+    }
+    // The margin keeps an index of steady size from allocating and dropping one slab again and
+    // again.
+    if (pages.size() + SLAB_PAGES + 2 <= slabs.size() * SLAB_PAGES) {
+      slabs.removeLast();
+    }
+  }
+
+  private void place(StoredLeaf owner, Page page, int slot) {
+    page.owners[slot] = owner;
+    int offset = page.number % SLAB_PAGES * PAGE_BYTES + slot * (PAGE_BYTES / page.owners.length);
+    owner.moveTo(page, slot, slabs.get(page.number / SLAB_PAGES), offset);
+  }
+}
