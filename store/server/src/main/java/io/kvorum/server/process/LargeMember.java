@@ -62,6 +62,10 @@ public final class LargeMember {
     // G1 copies with all cores, and returns memory only after a concurrent cycle.
     long youngMib = Math.min(Math.ceilDiv(limits.heapBytes(), 16 << 20), 128L * limits.cores());
     String g1 = "-XX:+UseG1GC -Xmn" + youngMib + "m -XX:G1PeriodicGCInterval=300000";
+    // Under the ratios of jvm.options, G1 would shrink the heap and mark it all the time.
+    if (given.stream().filter(option -> option.contains("HeapFreeRatio=")).count() == 2) {
+      g1 += " -XX:MaxHeapFreeRatio=70 -XX:MinHeapFreeRatio=40";
+    }
     try {
       if (free && isLarge(limits, heapIsSet)) {
         execute("-XX:-UseSerialGC " + g1 + " " + System.getenv().getOrDefault(VARIABLE, ""));

@@ -44,6 +44,17 @@ class LargeMemberIT {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({"'', 70", "-XX:MaxHeapFreeRatio=30, 30"})
+  void g1KeepsMoreFreeHeapUnlessTheUserHasSetARatio(String option, int percent) throws Exception {
+    try (Processes members = new Processes(temp, 1)) {
+      members.startWith("-Xmx4g -XX:ActiveProcessorCount=2 " + option + SHOW, 0);
+      members.awaitReady(0);
+      assertThat(lastFlags(members.log(0)))
+          .contains("-XX:+UseG1GC", "-XX:MaxHeapFreeRatio=" + percent);
+    }
+  }
+
   @Test
   void aMemoryLimitMakesAMemberLargeAndALargeMachineDoesNot() throws Exception {
     assertThat(LargeMember.isLarge(new ProcessLimits(1L << 30, 4L << 30, 2), false)).isTrue();
