@@ -9,7 +9,7 @@ public final class IndexBuilder {
   /** Some room, so that the first insert into each leaf does not split it. */
   private static final int FILL_KEYS = Leaf.MAX_KEYS - 8;
 
-  private static final int FILL_BYTES = Leaf.MAX_BYTES / 2;
+  private static final int FILL_BYTES = Leaf.MAX_BYTES * 4 / 5;
 
   private final long floor;
   private final DropSink sink;

@@ -11,7 +11,9 @@ import java.util.Arrays;
  */
 final class Leaf {
   static final int MAX_KEYS = 64;
-  static final int MAX_BYTES = 12 << 10;
+
+  /** With its prefix, a full leaf fits half a page of the {@link Slots}. A larger one would take a whole page. */
+  static final int MAX_BYTES = 7_680;
 
   static final Leaf EMPTY = new Leaf(Bytes.EMPTY, 0, Bytes.EMPTY, 0, null, new Sums(0, 0, 0, 0, true));
 

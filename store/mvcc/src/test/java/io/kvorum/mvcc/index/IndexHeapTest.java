@@ -9,6 +9,7 @@ import java.lang.management.ManagementFactory;
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -20,6 +21,8 @@ import java.util.Objects;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Counts what the index holds on the heap, by walking its objects as a garbage collector does. */
 class IndexHeapTest {
@@ -121,6 +124,17 @@ class IndexHeapTest {
     fill();
     assertThat(index.heapBytes()).isCloseTo(bytes(reachable(index)), withinPercentage(7));
     assertThat(index.heapBytes() / KEYS).isLessThanOrEqualTo(47);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {80, 100, 120, 125, 160, 250, 400})
+  void longKeysLeaveLessThanAThirdOfTheirSlotsEmpty(int keyBytes) {
+    int keys = 2_000;
+    for (int i = 0; i < keys; i++) {
+      index.seek(ByteBuffer.allocate(keyBytes).putShort((short) i).array(), new RevisionCursor());
+      index.add(++main, 0, false, 100);
+    }
+    assertThat(index.heapBytes() / keys).isLessThan((keyBytes + 10) * 3 / 2);
   }
 
   @Test
