@@ -24,6 +24,15 @@ func TestTheSummariesOfEtcdsBenchmarkAddUp(t *testing.T) {
 	}
 }
 
+func TestThePausesOfBothBuildsAreReadFromTheirLogs(t *testing.T) {
+	log := "[2.1s][info][gc] GC(3) Pause Young (Normal) (G1 Evacuation Pause) 261M->9M(300M) 11.5ms\n" +
+		"[2.2s][info][gc] GC(4) Concurrent Mark Cycle 950.1ms\n" +
+		"[163.3s] GC(2439) Pause Full GC (Collect on allocation) 862.26M->814.18M 139.25ms\n"
+	if pauses := parsePauses(log); !slices.Equal(pauses, []float64{11.5, 139.25}) {
+		t.Errorf("the pauses are %v", pauses)
+	}
+}
+
 func TestOnlyASocketThatListensOnThePortBelongsToAMember(t *testing.T) {
 	table := "0: 0100007F:094B 00000000:0000 0A 0:0 0:0 0 0 0 11 1\n1: 0100007F:094B 0100007F:9000 01 0:0 0:0 0 0 0 12 1\n2: 0100007F:094C 00000000:0000 0A 0:0 0:0 0 0 0 13 1\n"
 	if sockets := listeningSockets(table, []string{"http://127.0.0.1:2379/"}); !slices.Equal(sockets, []string{"socket:[11]"}) {

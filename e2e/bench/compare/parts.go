@@ -24,6 +24,7 @@ type comparison struct {
 var parts = map[string]func(comparison){
 	"speed": speed, "production": production, "setups": setups, "nodes": nodes, "api": api, "steady": steady,
 	"cold": cold, "warm-up": warmUp, "warm": warm, "memory": memory, "restart": restart, "growth": growth,
+	"fill": fill, "sustained": sustained,
 }
 
 // Parts is the command compare. A part that fails does not keep the others from running.
