@@ -60,15 +60,17 @@ final class GenerationSizes {
     /**
      * Returns how much the old generation may grow after a full collection: about a quarter of its
      * live data. A small one may grow by half, but by no less than a quarter and no more than half
-     * of the young generation. The expected promotion is added, as in the original. Without room
-     * for it, a burst would cause one full collection after another.
+     * of the young generation. That of a large member may double, because its pauses are long. The
+     * expected promotion is added, as in the original. Without room for it, a burst would cause one
+     * full collection after another.
      */
     @Substitute
     UnsignedWord calculatedOldFreeSizeInBytes() {
       Sizes sizes = (Sizes) (Object) this;
       long young = sizes.getMaximumYoungGenerationSize().rawValue();
       long old = sizes.getOldGenerationCapacity().rawValue();
-      long free = Math.max(old / 5, Math.max(young / 4, Math.min(old / 3, young / 2)));
+      long proportional = young > Options.MEMBER_YOUNG_BYTES ? old / 2 : old / 5;
+      long free = Math.max(proportional, Math.max(young / 4, Math.min(old / 3, young / 2)));
       return WordFactory.unsigned(free + (long) avgPromoted.getPaddedAverage());
     }
 

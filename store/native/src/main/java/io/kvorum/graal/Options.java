@@ -18,13 +18,13 @@ import java.util.StringTokenizer;
  */
 record Options(boolean agent, Map<String, String> properties, Map<String, Object> runtime) {
   static final String YOUNG = "MaxNewSize";
+  static final long MEMBER_YOUNG_BYTES = 32L << 20;
 
   /** Later variables override earlier ones, as on a JVM. */
   private static final List<String> VARIABLES =
       List.of("JAVA_TOOL_OPTIONS", "KVORUM_JVM_OPTIONS", "_JAVA_OPTIONS");
 
   private static final String PERCENTAGE = "-XX:MaxRAMPercentage=";
-  private static final long MEMBER_YOUNG_BYTES = 32L << 20;
   private static final long AGENT_YOUNG_BYTES = 4L << 20;
 
   /**

@@ -58,7 +58,7 @@ public final class KeyIndex {
   /** Each leaf that leaves the tree must pass here, or its slot is lost. */
   void retire(StoredLeaf removed) {
     heapBytes -= removed.heapBytes();
-    removed.retire(storage);
+    removed.retire();
   }
 
   /**
@@ -115,7 +115,7 @@ public final class KeyIndex {
       replace(height - 1, store(retireSought(edit)));
     } else {
       heapBytes -= stored.heapBytes();
-      stored.apply(storage, leaf, edit);
+      stored.apply(leaf, edit);
       heapBytes += stored.heapBytes();
       Leaf.Sums before = leaf.sums();
       Leaf.Sums after = edit.sums();

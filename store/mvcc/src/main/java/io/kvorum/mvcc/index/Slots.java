@@ -1,6 +1,7 @@
 package io.kvorum.mvcc.index;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -12,7 +13,8 @@ import java.util.stream.Stream;
  * the last slot of that size moves into a freed slot, and the last page into a freed page. The heap
  * therefore shrinks with the index.
  *
- * <p>Only the index's writer calls this class.
+ * <p>A leaf knows its lock and its page only by their numbers, because each reference would cost a
+ * garbage collection one cache miss. Readers call only {@link #lock} and {@link #slab}.
  */
 final class Slots {
   /**
@@ -28,16 +30,16 @@ final class Slots {
   private static final int LOCKS = 256;
 
   private final List<Object> locks = Stream.generate(Object::new).limit(LOCKS).toList();
-  private final List<byte[]> slabs = new ArrayList<>();
   private final List<Page> pages = new ArrayList<>();
 
   /** For each number of slots, the one page that has free ones, or null. */
   private final Page[] partial = new Page[PAGE_SLOTS_MAX + 1];
 
+  private volatile byte[][] slabs = new byte[0][];
   private int nextLock;
 
   /** The first slots of a page are in use. */
-  static final class Page {
+  private static final class Page {
     private final StoredLeaf[] owners;
     private int used;
     private int number;
@@ -55,10 +57,18 @@ final class Slots {
     return PAGE_BYTES / (slots & -Math.max(1, Integer.highestOneBit(slots) / 8));
   }
 
-  /** Returns the lock for a new leaf. */
-  Object nextLock() {
+  /** Returns the number of the lock for a new leaf. */
+  int nextLock() {
     nextLock = (nextLock + 1) % LOCKS;
-    return locks.get(nextLock);
+    return nextLock;
+  }
+
+  Object lock(int number) {
+    return locks.get(number);
+  }
+
+  byte[] slab(int page) {
+    return slabs[page / SLAB_PAGES];
   }
 
   /** Gives a leaf without content a slot. */
@@ -68,15 +78,18 @@ final class Slots {
     if (page == null) {
       page = new Page(slots, pages.size());
       pages.add(page);
-      if (page.number / SLAB_PAGES == slabs.size()) {
-        slabs.add(new byte[SLAB_PAGES * PAGE_BYTES]);
+      if (page.number / SLAB_PAGES == slabs.length) {
+        byte[][] more = Arrays.copyOf(slabs, slabs.length + 1);
+        more[slabs.length] = new byte[SLAB_PAGES * PAGE_BYTES];
+        slabs = more;
       }
     }
     place(owner, page, page.used++);
     partial[slots] = page.used == slots ? null : page;
   }
 
-  void free(Page page, int slot) {
+  void free(int pageNumber, int slot) {
+    Page page = pages.get(pageNumber);
     int slots = page.owners.length;
     Page source = partial[slots] == null ? page : partial[slots];
     int last = --source.used;
@@ -101,14 +114,14 @@ final class Slots {
     }
     // The margin keeps an index of steady size from allocating and dropping one slab again and
     // again.
-    if (pages.size() + SLAB_PAGES + 2 <= slabs.size() * SLAB_PAGES) {
-      slabs.removeLast();
+    if (pages.size() + SLAB_PAGES + 2 <= slabs.length * SLAB_PAGES) {
+      slabs = Arrays.copyOf(slabs, slabs.length - 1);
     }
   }
 
   private void place(StoredLeaf owner, Page page, int slot) {
     page.owners[slot] = owner;
     int offset = page.number % SLAB_PAGES * PAGE_BYTES + slot * (PAGE_BYTES / page.owners.length);
-    owner.moveTo(page, slot, slabs.get(page.number / SLAB_PAGES), offset);
+    owner.moveTo(page.number, slot, offset);
   }
 }

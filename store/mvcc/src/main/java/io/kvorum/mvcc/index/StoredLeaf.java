@@ -15,7 +15,8 @@ final class StoredLeaf extends Node {
 
   private static final int CACHE_LINE_BYTES = 64;
 
-  private final Object lock;
+  private final Slots slots;
+  private final int lock;
 
   /** How often the index had been pruned when this leaf was created. */
   private final int generation;
@@ -23,9 +24,8 @@ final class StoredLeaf extends Node {
   /** The content of a leaf without a slot, which is retired or has very long keys. */
   private Leaf unstored = Leaf.EMPTY;
 
-  private Slots.Page page;
+  private int page;
   private int slot;
-  private byte[] slab;
   private int offset;
   private int prefixBytes;
   private int entryBytes;
@@ -38,24 +38,25 @@ final class StoredLeaf extends Node {
   private byte prefetched;
 
   StoredLeaf(Slots slots, int generation, Leaf content) {
+    this.slots = slots;
     this.lock = slots.nextLock();
     this.generation = generation;
-    write(slots, content);
+    write(content);
   }
 
   Leaf read() {
-    synchronized (lock) {
+    synchronized (slots.lock(lock)) {
       if (unstored != null) {
         return unstored;
       }
-      byte[] copy = Arrays.copyOfRange(slab, offset + prefixBytes, end());
+      byte[] copy = Arrays.copyOfRange(slots.slab(page), offset + prefixBytes, end());
       return leaf(copy, 0, spill == null ? null : spill.clone());
     }
   }
 
   /** Estimates the heap of this leaf with its spilled revisions. */
   long heapBytes() {
-    synchronized (lock) {
+    synchronized (slots.lock(lock)) {
       int length = prefixBytes + entryBytes;
       long bytes = OVERHEAD_BYTES + (length > Slots.PAGE_BYTES ? length : Slots.slotBytes(length));
       for (int i = 0; spill != null && i < size; i++) {
@@ -72,6 +73,7 @@ final class StoredLeaf extends Node {
     if (unstored != null) {
       return unstored;
     }
+    byte[] slab = slots.slab(page);
     // These cache misses overlap. Those of the walk from one entry to the next would not.
     for (int at = offset; at < end(); at += CACHE_LINE_BYTES) {
       prefetched ^= slab[at];
@@ -80,18 +82,19 @@ final class StoredLeaf extends Node {
   }
 
   private Leaf leaf(byte[] data, int start, History[] spilled) {
-    byte[] prefix = Arrays.copyOfRange(slab, offset, offset + prefixBytes);
+    byte[] prefix = Arrays.copyOfRange(slots.slab(page), offset, offset + prefixBytes);
     Leaf.Sums sums = new Leaf.Sums((int) live(), liveBytes(), storedBytes(), newest(), plain);
     return new Leaf(prefix, size, data, start, spilled, sums);
   }
 
   /** Applies an edit of what {@link #peek} has returned. It may only add newer revisions. */
-  void apply(Slots slots, Leaf present, Leaf.Edit edit) {
-    synchronized (lock) {
+  void apply(Leaf present, Leaf.Edit edit) {
+    synchronized (slots.lock(lock)) {
       if (edit.prefix() != present.prefix() || !fits(prefixBytes + entryBytes + edit.growth())) {
-        write(slots, present.with(edit));
+        write(present.with(edit));
         return;
       }
+      byte[] slab = slots.slab(page);
       System.arraycopy(slab, edit.to(), slab, edit.to() + edit.growth(), end() - edit.to());
       System.arraycopy(edit.bytes(), 0, slab, edit.from(), edit.bytes().length);
       entryBytes += edit.growth();
@@ -106,10 +109,10 @@ final class StoredLeaf extends Node {
   }
 
   /** The content must be a copy, because slots move here. */
-  private void write(Slots slots, Leaf content) {
+  private void write(Leaf content) {
     int length = content.prefix().length + content.bytes();
     if (!fits(length)) {
-      leaveSlot(slots, content);
+      leaveSlot(content);
       if (length <= Slots.PAGE_BYTES) {
         slots.allocate(this, length);
         unstored = null;
@@ -118,6 +121,7 @@ final class StoredLeaf extends Node {
     prefixBytes = content.prefix().length;
     entryBytes = content.bytes();
     if (unstored == null) {
+      byte[] slab = slots.slab(page);
       System.arraycopy(content.prefix(), 0, slab, offset, prefixBytes);
       System.arraycopy(content.data(), 0, slab, offset + prefixBytes, entryBytes);
     }
@@ -144,30 +148,27 @@ final class StoredLeaf extends Node {
    * Frees the slot of a leaf that has left the writer's tree. Older views may still read it, so its
    * content moves to a copy that the garbage collector frees with the last of those views.
    */
-  void retire(Slots slots) {
-    synchronized (lock) {
-      leaveSlot(slots, read());
+  void retire() {
+    synchronized (slots.lock(lock)) {
+      leaveSlot(read());
     }
   }
 
-  private void leaveSlot(Slots slots, Leaf content) {
+  private void leaveSlot(Leaf content) {
     if (unstored == null) {
       slots.free(page, slot);
     }
     unstored = content;
-    page = null;
-    slab = null;
   }
 
   /** Takes its content along, if it has a slot. */
-  void moveTo(Slots.Page newPage, int newSlot, byte[] newSlab, int newOffset) {
-    synchronized (lock) {
+  void moveTo(int newPage, int newSlot, int newOffset) {
+    synchronized (slots.lock(lock)) {
       if (unstored == null) {
-        System.arraycopy(slab, offset, newSlab, newOffset, prefixBytes + entryBytes);
+        System.arraycopy(slots.slab(page), offset, slots.slab(newPage), newOffset, end() - offset);
       }
       page = newPage;
       slot = newSlot;
-      slab = newSlab;
       offset = newOffset;
     }
   }
