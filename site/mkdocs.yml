@@ -45,6 +45,7 @@ nav:
       - limits-and-sizing.md
       - security.md
       - upgrade.md
+      - upgrade-older.md
   - Run on Kubernetes:
       - operator/README.md
       - operator/clusters.md
