@@ -1,5 +1,8 @@
 package io.kvorum.client;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -11,6 +14,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
+import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -23,6 +27,7 @@ public final class PointInTime {
   /** Stands for a zone whose rules are unknown. Times are printed in UTC then. */
   private static final ZoneId UNKNOWN_ZONE = ZoneId.of("UT");
 
+  private static final Path ZONE_FILES = Path.of("/usr/share/zoneinfo");
   private static final Pattern POSIX_ZONE =
       Pattern.compile("[A-Za-z]{3,}([-+]?)(0?\\d|1[0-7])(:[0-5]\\d)?");
   private static final Pattern AGE = Pattern.compile("(?=\\d)(\\d+d)?(\\d.*[hms])?");
@@ -33,7 +38,29 @@ public final class PointInTime {
 
   /** Returns a clock with which a local time means the same as for date(1), or is refused. */
   public static Clock systemClock() {
-    return Clock.system(zone(System.getenv("TZ"), ZoneId.systemDefault()));
+    String variable = System.getenv("TZ");
+    if (variable != null && variable.matches(":?/.*")) {
+      variable = locate(Path.of(variable.replaceFirst("^:", "")), ZONE_FILES).toString();
+    }
+    return Clock.system(zone(variable, ZoneId.systemDefault()));
+  }
+
+  /** Returns the file of the tz database to which a file links, or of which it is a copy. */
+  static Path locate(Path file, Path database) {
+    try {
+      Path real = file.toRealPath();
+      if (zone(real.toString(), UNKNOWN_ZONE).equals(UNKNOWN_ZONE) && Files.isRegularFile(real)) {
+        for (String name : new TreeSet<>(ZoneId.getAvailableZoneIds())) {
+          Path known = database.resolve(name);
+          if (Files.isRegularFile(known) && Files.mismatch(real, known) < 0) {
+            return known;
+          }
+        }
+      }
+      return real;
+    } catch (IOException unreadable) {
+      return file;
+    }
   }
 
   /** The JDK reads POSIX offsets with the opposite sign, and paths and rules as a fixed offset. */

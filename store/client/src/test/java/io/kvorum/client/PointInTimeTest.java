@@ -3,9 +3,14 @@ package io.kvorum.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.ZoneId;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -77,9 +82,25 @@ class PointInTimeTest {
         .isEqualTo("2026-07-15T" + utc + ":00Z");
   }
 
+  @Test
+  void aZoneFileMayBeALinkOrACopy(@TempDir Path etc) throws IOException {
+    Path database = etc.resolve("zoneinfo");
+    Path europe = Files.createDirectories(database.resolve("Europe"));
+    Files.writeString(europe.resolve("Athens"), "the rules of Athens");
+    Path berlin = Files.writeString(europe.resolve("Berlin"), "the rules of Berlin");
+    Files.createSymbolicLink(etc.resolve("link"), berlin);
+    Files.copy(berlin, etc.resolve("copy"));
+    Files.writeString(etc.resolve("foreign"), "other rules");
+
+    assertThat(new String[] {"link", "copy", "foreign", "missing", "zoneinfo"})
+        .extracting(name -> PointInTime.locate(etc.resolve(name), database).toString())
+        .extracting(path -> PointInTime.zone(path, BERLIN.getZone()).getId())
+        .containsExactly("Europe/Berlin", "Europe/Berlin", "UT", "UT", "UT");
+  }
+
   @ParameterizedTest
   @CsvSource(
-      value = {":/etc/localtime", "'CET-1CEST,M3.5.0,M10.5.0/3'", "PST", "unset"},
+      value = {":/etc/unknown", "'CET-1CEST,M3.5.0,M10.5.0/3'", "PST", "unset"},
       nullValues = "unset")
   void aZoneWithUnknownRulesNeedsAnOffset(String variable) {
     Clock clock = BERLIN.withZone(PointInTime.zone(variable, ZoneId.of("GMT+01:00")));
