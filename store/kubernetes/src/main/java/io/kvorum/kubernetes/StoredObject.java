@@ -121,6 +121,18 @@ public final class StoredObject {
     return object.isReadable() || object.encryption().isPresent();
   }
 
+  /**
+   * Whether this is an object, and not an application's copy of one. An API server ends the key
+   * with the object's name, and stores no resourceVersion.
+   */
+  public static boolean isUnderItsOwnKey(KeyValue pair) {
+    StoredObject object = of(pair.getValue());
+    String name = object.text("metadata.name");
+    return isObject(pair.getValue())
+        && object.text("metadata.resourceVersion").isEmpty()
+        && (name.isEmpty() || pair.getKey().endsWith(ByteString.copyFromUtf8("/" + name)));
+  }
+
   /** Whether the key or the value says that this is a Secret, or the manifest of one. */
   public static boolean isSecret(KeyValue pair) {
     // That method would decode a whole value to a tree.

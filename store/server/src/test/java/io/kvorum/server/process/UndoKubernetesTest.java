@@ -123,6 +123,22 @@ class UndoKubernetesTest {
   }
 
   @Test
+  void delIsAtomicForAnApplicationsCopiesOfObjects() throws Exception {
+    world.put("/copies/other-name", WIDGET);
+    world.put("/copies/other-name-2", object("ConfigMap", "c", "", ""));
+    long before = world.put("/copies/w", WIDGET.replace("}}", ",\"resourceVersion\":\"7\"}}"));
+    CommandRun run = world.run("del /copies/ --prefix");
+    assertThat(run.output()).isEqualTo("3\n");
+    assertThat(run.err()).isEmpty();
+    assertThat(world.put("next", "")).isEqualTo(before + 2);
+
+    world.put("/k/widgets/a/w", WIDGET);
+    before = world.put("/k/widgets/b/w", WIDGET);
+    assertThat(world.run("del /k/ --prefix").error(0)).contains("not atomic");
+    assertThat(world.put("next", "")).isEqualTo(before + 3);
+  }
+
+  @Test
   void manifestsThatAnApplicationStoresStayAtomic() throws Exception {
     world.put("m/a", WIDGET.replace("uid", "other"));
     long good = world.put("m/b", WIDGET.substring(0, 40));
@@ -550,14 +566,14 @@ class UndoKubernetesTest {
 
   @Test
   void anInterruptedDelStillPrintsTheValuesThatItHasDeleted() throws Exception {
-    world.put("/k/a", WIDGET);
+    world.put("/k/a/w", WIDGET);
     world.put("/k/failing", WIDGET);
     world.intervene(world.kv::txn);
 
     CommandRun run = world.run("del /k/ --prefix --prev-kv");
 
     assertThat(run.error(1)).contains("stopped after 1 keys");
-    assertThat(run.out()).isEqualTo("1\n/k/a\n" + WIDGET + "\n");
+    assertThat(run.out()).isEqualTo("1\n/k/a/w\n" + WIDGET + "\n");
   }
 
   @Test

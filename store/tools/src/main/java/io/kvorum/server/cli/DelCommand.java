@@ -3,6 +3,7 @@ package io.kvorum.server.cli;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Calls;
+import io.kvorum.kubernetes.StoredObject;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeResponse;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
@@ -100,7 +101,7 @@ public final class DelCommand extends ClientCommand {
   private static boolean hasObjects(Session session, KeyRange range)
       throws IOException, InterruptedException {
     try {
-      return KeyReader.findsObjects(session::range, range);
+      return KeyReader.findsObjects(session::range, range, StoredObject::isUnderItsOwnKey);
     } catch (StatusRuntimeException failed) {
       // A user may have the permission to write without that to read.
       if (Calls.isRefusal(failed.getStatus())) {

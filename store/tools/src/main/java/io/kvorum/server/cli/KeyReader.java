@@ -3,7 +3,6 @@ package io.kvorum.server.cli;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.PageSize;
-import io.kvorum.kubernetes.StoredObject;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
@@ -11,6 +10,7 @@ import io.kvorum.protocol.mvccpb.KeyValue;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /** Reads a range in key order, one page at a time. With revision 0, each page is the newest. */
 public final class KeyReader {
@@ -48,7 +48,7 @@ public final class KeyReader {
   /**
    * Whether a range has objects of an API server, judging by its first keys in the usual places.
    */
-  public static boolean findsObjects(Caller caller, KeyRange range)
+  public static boolean findsObjects(Caller caller, KeyRange range, Predicate<KeyValue> isObject)
       throws IOException, InterruptedException {
     for (String root : List.of("/", "/registry/")) {
       ByteString prefix = ByteString.copyFromUtf8(root);
@@ -58,7 +58,7 @@ public final class KeyReader {
       for (int i = 0;
           i < SAMPLE_KEYS && range.contains(first) && (pair = keys.next()) != null;
           i++) {
-        if (pair.getKey().startsWith(prefix) && StoredObject.isObject(pair.getValue())) {
+        if (pair.getKey().startsWith(prefix) && isObject.test(pair)) {
           return true;
         }
       }

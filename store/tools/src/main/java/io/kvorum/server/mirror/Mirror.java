@@ -7,6 +7,7 @@ import io.kvorum.client.BlockingWatch;
 import io.kvorum.client.Calls;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.WatchEnd;
+import io.kvorum.kubernetes.StoredObject;
 import io.kvorum.protocol.etcdserverpb.HashKVRequest;
 import io.kvorum.protocol.etcdserverpb.HashKVResponse;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
@@ -115,7 +116,7 @@ final class Mirror {
     checkNoLoop();
     reached = position.revision();
     leases.adopt(position, span);
-    batch.seenObjects = KeyReader.findsObjects(other::kv, span);
+    batch.seenObjects = KeyReader.findsObjects(other::kv, span, pair -> StoredObject.isObject(pair.getValue()));
     if (position.copying()) {
       copy();
     }
