@@ -331,7 +331,11 @@ class UndoCommandTest {
     assertThat(world.run(UNDO + " --base-rev=7 --apply").output()).contains("Done");
     assertThat(world.run(UNDO + " --to=q/ --apply").error(1)).contains("permission denied");
     assertThat(world.run("get other").output()).contains("write");
-    assertThat(world.run("del other --dry-run").error(1)).contains("permission denied");
+    CommandRun preview = world.run("del other --dry-run --prev-kv");
+    assertThat(preview.output()).isEqualTo("1\nother\nwrite\n");
+    assertThat(preview.err()).contains("needs the permission to write");
+    assertThat(world.run("del p/ --prefix --dry-run").error(0)).doesNotContain("permission");
+    assertThat(world.run("del unreadable --dry-run").error(1)).contains("permission denied");
     String remote = UNDO + " --from-endpoints=" + world.member.url;
     assertThat(world.run(remote).error(1)).contains("user name is empty", "--from-user");
     assertThat(world.run(remote + " --from-user=app:pw").output()).contains("0 to create");

@@ -156,11 +156,18 @@ public final class DelCommand extends ClientCommand {
 
   private DeleteRangeResponse preview(Session session, KeyRange range)
       throws IOException, InterruptedException {
-    requirePermission(session, range);
     var keys = RangeRequest.newBuilder().setKey(range.key()).setRangeEnd(range.end());
     var request = keys.setCountOnly(!previous).build();
     var found = session.call(Session.Kind.LINEARIZABLE_READ, KVGrpc.getRangeMethod(), request);
     warn("this is a dry run, so nothing was deleted");
+    try {
+      requirePermission(session, range);
+    } catch (StatusRuntimeException failed) {
+      if (!Calls.isRefusal(failed.getStatus())) {
+        throw failed;
+      }
+      warn("you may read these keys, but deleting them needs the permission to write them");
+    }
     var response = DeleteRangeResponse.newBuilder().setHeader(found.getHeader());
     return response.setDeleted(found.getCount()).addAllPrevKvs(found.getKvsList()).build();
   }
