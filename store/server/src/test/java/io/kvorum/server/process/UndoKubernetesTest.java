@@ -212,8 +212,10 @@ class UndoKubernetesTest {
           .contains("+ data.pin: \"aHVudGVyMg==\"", "configuration: \"hunter2\"")
           .doesNotContain("--show-secrets");
     }
-    assertThat(world.run("history / --prefix -w json --show-secrets").output())
-        .contains("\"value\":\"aHVudGVyMg==\"");
+    assertThat(world.run("history / --prefix -w json").error(0)).contains("add --show-secrets");
+    CommandRun whole = world.run("history / --prefix -w json --show-secrets");
+    assertThat(whole.output()).contains("\"value\":\"aHVudGVyMg==\"");
+    assertThat(whole.err()).isEmpty();
   }
 
   private static String entry(int number, String key, String value) {

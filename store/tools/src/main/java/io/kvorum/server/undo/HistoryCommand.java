@@ -45,6 +45,7 @@ public final class HistoryCommand extends ClientCommand {
   private final Table table = new Table(1, List.of("REVISION", "TIME", "EVENT", "KEY", "VALUE"));
   private long sinceSecond;
   private boolean found;
+  private boolean omitted;
   private JsonList json;
 
   public HistoryCommand(CommandContext shell) {
@@ -78,6 +79,9 @@ public final class HistoryCommand extends ClientCommand {
       table.print(printer);
     }
     printer.flush();
+    if (omitted) {
+      warn("the values of Kubernetes Secrets are left out; to print them, add --show-secrets");
+    }
     if (compacted > 0 && !saved.isGiven()) {
       String more = TooOldException.callerHasBackups(shell) ? "" : " LOCATION or --from-wal";
       warn("for older changes, add --from-backup" + more);
@@ -120,6 +124,7 @@ public final class HistoryCommand extends ClientCommand {
       if (hidden) {
         object.getAsJsonObject("kv").remove("value");
         object.addProperty("hidden", true);
+        omitted = true;
       }
       object.addProperty("type", event.getType().name());
       object.addProperty("time", millis == 0 ? null : time);
