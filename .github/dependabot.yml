@@ -24,6 +24,13 @@ updates:
       - dependency-name: "com.google.errorprone:error_prone_core"
       - dependency-name: "com.google.googlejavaformat:*"
 
+  - package-ecosystem: docker
+    directory: /.github/pins
+    schedule: {interval: weekly}
+    ignore:
+      - dependency-name: "*"
+        update-types: ["version-update:semver-major"]
+
   - package-ecosystem: gomod
     directory: /e2e
     schedule: {interval: monthly}

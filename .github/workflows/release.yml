@@ -17,6 +17,12 @@ env:
   VERSION: ${{ github.ref_name }}
 
 jobs:
+  # This runs again before the images are pushed, because an advisory can appear while the draft waits.
+  scan:
+    uses: ./.github/workflows/scan.yml
+    with:
+      libraries-only: true
+
   # This tests the commit, and builds and checks the release as it does for every pull request.
   test:
     if: github.event_name == 'push'
@@ -26,7 +32,7 @@ jobs:
 
   # Only this job may write to the repository, and it runs none of the project's code.
   draft:
-    needs: test
+    needs: [scan, test]
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     permissions:
@@ -48,6 +54,7 @@ jobs:
   # It runs when a maintainer publishes the draft, and pushes the files of that release.
   publish:
     if: github.event_name == 'release'
+    needs: scan
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:

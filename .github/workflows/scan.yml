@@ -5,6 +5,9 @@ on:
   schedule:
     - cron: "43 4 * * 1"
   workflow_dispatch:
+  workflow_call:
+    inputs:
+      libraries-only: {type: boolean, default: false}
 
 permissions:
   contents: read
@@ -26,6 +29,7 @@ jobs:
       - run: go run github.com/google/osv-scanner/v2/cmd/osv-scanner@v2.3.8 scan source --no-ignore --lockfile=target/bom.json
 
   newest-builder:
+    if: ${{ !inputs.libraries-only }}
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
