@@ -3,6 +3,7 @@ package io.kvorum.server.cli;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.Calls;
+import io.kvorum.kubernetes.StoredObject;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeResponse;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
@@ -100,7 +101,7 @@ public final class DelCommand extends ClientCommand {
   private static boolean hasObjects(Session session, KeyRange range)
       throws IOException, InterruptedException {
     try {
-      return KeyReader.findsObjects(session::range, range);
+      return KeyReader.findsObjects(session::range, range, StoredObject::isUnderItsOwnKey);
     } catch (StatusRuntimeException failed) {
       // A user may have the permission to write without that to read.
       if (Calls.isRefusal(failed.getStatus())) {
@@ -155,11 +156,18 @@ public final class DelCommand extends ClientCommand {
 
   private DeleteRangeResponse preview(Session session, KeyRange range)
       throws IOException, InterruptedException {
-    requirePermission(session, range);
     var keys = RangeRequest.newBuilder().setKey(range.key()).setRangeEnd(range.end());
     var request = keys.setCountOnly(!previous).build();
     var found = session.call(Session.Kind.LINEARIZABLE_READ, KVGrpc.getRangeMethod(), request);
     warn("this is a dry run, so nothing was deleted");
+    try {
+      requirePermission(session, range);
+    } catch (StatusRuntimeException failed) {
+      if (!Calls.isRefusal(failed.getStatus())) {
+        throw failed;
+      }
+      warn("you may read these keys, but deleting them needs the permission to write them");
+    }
     var response = DeleteRangeResponse.newBuilder().setHeader(found.getHeader());
     return response.setDeleted(found.getCount()).addAllPrevKvs(found.getKvsList()).build();
   }
