@@ -594,7 +594,7 @@ class UndoKubernetesTest {
         });
     String undo = "undo --kubernetes ns/shop --scratch=" + temp;
 
-    String warnings = world.runPrinted(world.run(undo).output()).output();
+    String warnings = world.runPrinted(world.run(undo).output()).error(0);
     world.delete("/registry/");
 
     assertThat(warnings + world.run(undo).error(0))

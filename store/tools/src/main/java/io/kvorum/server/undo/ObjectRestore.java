@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import picocli.CommandLine.Option;
 
 /** Plans and writes the objects of {@code kvorum undo --kubernetes}. */
@@ -125,13 +126,19 @@ final class ObjectRestore {
   }
 
   /** Returns whether an object had to be left out, which a repeated run may bring back. */
-  boolean write(Report report) throws IOException, InterruptedException {
+  boolean write(Report report, Consumer<String> warnings) throws IOException, InterruptedException {
     String time = watch.toMillis() % 1_000 == 0 ? watch.toSeconds() + "s" : watch.toMillis() + "ms";
     report.say("Writing the objects, and then watching them for " + time + ".", "watch", time);
     var writer = new ObjectWriter(new SessionStore(session), base, WEBHOOK_PATIENCE);
     List<UndoPlan.Step> findings = writer.run(plan, watch);
     for (UndoPlan.Step finding : findings) {
       print(finding, List.of(), report);
+    }
+    // This finding leaves the exit code 0, so a script that discards the report would miss it.
+    if (findings.stream().anyMatch(finding -> finding.action() == UndoPlan.Action.EXISTS)) {
+      warnings.accept(
+          "an encrypted namespace or CRD has changed during this run, which may be another"
+              + " deletion; check it with kubectl get");
     }
     return findings.stream().anyMatch(finding -> finding.action() == UndoPlan.Action.UNSAFE);
   }

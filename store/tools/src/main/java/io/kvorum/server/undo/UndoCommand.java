@@ -404,7 +404,7 @@ public final class UndoCommand extends ClientCommand {
       throws IOException, InterruptedException {
     if (kubernetes) {
       // The saved changes stay for what a repeated run may bring back.
-      continued |= objects.write(report);
+      continued |= objects.write(report, this::warn);
       String result = report.isIncomplete() ? "Partly done" : "Done";
       report.say(result + ". " + objects.reverse(), "undo", null);
       return;
