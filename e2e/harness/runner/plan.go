@@ -157,6 +157,11 @@ func newPlan(s settings) plan {
 				requires: []requirement{curl, python}, cores: 0.8, jvm: recorded},
 			{name: "commands", run: `./with-cluster.sh ENDPOINTS "$SERVER" 1 compatibility/clients/commands.sh`, needs: builtWithEtcd, cores: 1, jvm: recorded},
 		}},
+		{"earlier", compatibility, "the command tests of the two previous releases pass, except for the differences that the manual announces", []step{
+			{name: "earlier-commands", run: goTest + `./compatibility/earlier -run ^TestCommands -server "$JVM_BUILD/bin/kvorum"`, needs: builtWithEtcd,
+				requires: []requirement{history, openssl}, cores: 1, jvm: quick, skips: skipsOnThisMachine()},
+			{name: "earlier-differences", run: goTest + "./compatibility/earlier -skip ^TestCommands", requires: []requirement{history}, cores: 0.2},
+		}},
 		{"debian", packaging, "the manual's commands lead from Debian's etcd service to the package and back, under systemd", []step{
 			{name: "debian-etcd", run: `release/debian-etcd.sh "$SERVER" "$PEERS_BIN"`, needs: builtWithEtcd, requires: []requirement{root, systemd}, cores: 1},
 		}},

@@ -1,0 +1,125 @@
+package earlier
+
+// A difference is a change of behaviour that old tests notice. Remove it when its release is no longer tested.
+type difference struct {
+	scope
+	// A deliberate change quotes a checklist of docs/upgrade.md, and the correction of a wrong result quotes CHANGELOG.md.
+	// Write links as their text.
+	checklist, correction string
+	// tests are those that fail because of it, as CLASS.METHOD.
+	tests []string
+	// edits make the tests expect the new behaviour, so that their other assertions still count. Keep them as narrow as possible.
+	edits []edit
+}
+
+func differences() []difference {
+	const kubernetes = "UndoKubernetesTest.java"
+	return []difference{
+		{
+			scope:     scope{"0.6.0", serverTests},
+			checklist: "`kvorum status` advises `kvorum disarm`",
+			tests:     []string{"ClientCommandsTest.statusFailsForAnAlarmAndForAnEndpointThatIsDown"},
+			edits:     []edit{{"ClientCommandsTest.java", `"alarm disarm"`, `"disarm NOSPACE --target="`}},
+		},
+		{
+			scope:     scope{"0.7.0", serverTests},
+			checklist: "`del --dry-run` succeeds with a warning",
+			tests:     []string{"UndoCommandTest.permissionForThePrefixSufficesAndTheSourceGetsNoCredentials"},
+			edits: []edit{{"UndoCommandTest.java",
+				`other --dry-run").error(1)).contains("permission denied")`,
+				`other --dry-run").error(0)).contains("needs the permission to write")`}},
+		},
+		{
+			scope:     scope{"0.7.0", serverTests},
+			checklist: "`del` is atomic again for copies of Kubernetes objects",
+			tests:     []string{"UndoKubernetesTest.anInterruptedDelStillPrintsTheValuesThatItHasDeleted"},
+			edits: []edit{
+				{kubernetes, `"/k/a", WIDGET`, `"/k/a/w", WIDGET`},
+				{kubernetes, `"1\n/k/a\n"`, `"1\n/k/a/w\n"`},
+			},
+		},
+		{
+			scope:     scope{"0.7.0", serverTests},
+			checklist: "with the schema of its kind",
+			tests: []string{
+				"UndoKubernetesTest.aContinuedRunChecksAgainWhatIsSafeAndKeepsWhatItLeavesOut",
+				"UndoKubernetesTest.objectsAreNamedWithoutTheirData",
+				"UndoKubernetesTest.whatExistsOrCannotComeBackSafelyIsNamedAndLeftOut",
+			},
+			edits: []edit{
+				{kubernetes, `field(2, "hunter2")));`, `entry(2, "password", "hunter2")));`},
+				{kubernetes, `object("Kind", key.`, `object(
+					key.startsWith("persistentvolumes/") ? "PersistentVolume"
+					: key.startsWith("persistentvolumeclaims/") ? "PersistentVolumeClaim"
+					: key.startsWith("services/") ? "Service" : "Kind", key.`},
+			},
+		},
+		{
+			scope:     scope{"0.7.0", serverTests},
+			checklist: "require a restart of kube-controller-manager",
+			tests: []string{
+				"UndoKubernetesTest.aContinuedRunChecksAgainWhatIsSafeAndKeepsWhatItLeavesOut",
+				"UndoKubernetesTest.aContinuedRunWritesNothingIntoANamespaceThatWasDeletedAgain",
+				"UndoKubernetesTest.aNamespaceComesBackInOrderAfterACompactionAndAnInterruption",
+				"UndoKubernetesTest.aRetypedCommandFindsItsPlanAfterTheDeletionIsCompacted",
+				"UndoKubernetesTest.aRunIsIncompleteIfAnotherDeletionOfItsNamespaceHasBegun",
+				"UndoKubernetesTest.aRunStopsWritingIntoANamespaceThatIsDeletedMeanwhile",
+				"UndoKubernetesTest.anEncryptedNamespaceNeedsAPreviewAndAnEncryptedOwnerComesFirst",
+				"UndoKubernetesTest.encryptedObjectsAreOrderedByTypeAndSurviveAnInterruption",
+				"UndoKubernetesTest.thePreviewEstimatesWhenTheDeletionOfAnEncryptedNamespaceBegan",
+			},
+			// The flag --watch only saves ten seconds for each command.
+			edits: []edit{{"UndoWorld.java", `CommandRun run(String words) {`, `CommandRun run(String words) {
+				if (words.contains("--kubernetes") && !words.contains("--watch")) {
+					words += " --controller-manager-restarted --watch=1ms";
+				}`}},
+		},
+		{
+			scope:     scope{"0.7.0", serverTests},
+			checklist: "`kvorum undo --kubernetes` restores more",
+			tests: []string{
+				"UndoKubernetesTest.aNamespaceComesBackInOrderAfterACompactionAndAnInterruption",
+				"UndoKubernetesTest.aRetypedCommandFindsItsPlanAfterTheDeletionIsCompacted",
+				"UndoKubernetesTest.aRunStopsWritingIntoANamespaceThatIsDeletedMeanwhile",
+				"UndoKubernetesTest.thePreviewNamesEarlierDeletionsInTheSelection",
+				"UndoKubernetesTest.whatExistsOrCannotComeBackSafelyIsNamedAndLeftOut",
+			},
+			edits: []edit{
+				{kubernetes, `"8 to create"`, `"9 to create"`},
+				{kubernetes, `hasSize(8)`, `hasSize(9)`},
+				{kubernetes, `"6 of the keys"`, `"7 of the keys"`},
+				{kubernetes, `"namespaces/shop", "deployments/shop/web"`, `"namespaces/shop", "deployments/shop/web", "replicasets/shop/web-1"`},
+				{kubernetes, "\"deployments/shop/web\");\n    assertThat(world.values(", `"deployments/shop/web", "replicasets/shop/web-1"); assertThat(world.values(`},
+			},
+		},
+		{
+			scope:     scope{"0.7.0", serverTests},
+			checklist: "adds owner references last",
+			tests:     []string{"UndoKubernetesTest.aNamespaceComesBackInOrderAfterACompactionAndAnInterruption"},
+			edits: []edit{{kubernetes,
+				"\"configmaps/shop/owned\",\n            \"secrets/shop/s\",\n            \"deployments/shop/web\"",
+				`"secrets/shop/s", "deployments/shop/web", "configmaps/shop/owned"`}},
+		},
+		{
+			// An object in plain text stays out if all live objects of its type are encrypted.
+			scope:     scope{"0.7.0", serverTests},
+			checklist: "and refuses more",
+			tests:     []string{"UndoKubernetesTest.aNamespaceComesBackInOrderAfterACompactionAndAnInterruption"},
+			edits:     []edit{{kubernetes, `configmaps/other/new"`, `secrets/other/new"`}},
+		},
+		{
+			scope:     scope{"0.7.0", serverTests},
+			checklist: "an object that another has replaced",
+			tests:     []string{"UndoKubernetesTest.whatExistsOrCannotComeBackSafelyIsNamedAndLeftOut"},
+			edits:     []edit{{kubernetes, `"exists /registry/secrets/shop/s"`, `"replaced /registry/secrets/shop/s"`}},
+		},
+		{
+			scope:     scope{"0.7.0", serverTests},
+			checklist: "`lost` instead of `unsafe`",
+			tests:     []string{"UndoKubernetesTest.aRunIsIncompleteIfAnotherDeletionOfItsNamespaceHasBegun"},
+			edits: []edit{{kubernetes,
+				`"unsafe /registry/namespaces/shop (Kubernetes is deleting it"`,
+				`"lost /registry/namespaces/shop (it was deleted again"`}},
+		},
+	}
+}
