@@ -39,6 +39,21 @@ test('a broken cluster says what is wrong and what the operator waits for', asyn
   assert.equal(await page.title(), 'carts: Quorum lost – Kvorum');
 });
 
+for (const [mode, counted, quiet] of [['local', '9 of 9', 'since kvorum up started'], ['kubernetes', '9 of 11', 'Kubernetes deletes Events']]) {
+  test(`backups, fault domains and the expiry of Events matter only on Kubernetes: ${mode}`, async (t) => {
+    const cluster = { ...healthy(), events: [] };
+    cluster.conditions = cluster.conditions.map((one) => (/^(Backup|Fault)/.test(one.type) ? { ...one, good: false, message: 'it is missing' } : one));
+    const before = (mock) => {
+      mock.me.mode = mode;
+      mock.show(cluster);
+    };
+    const { page } = await open(t, '#/shop/orders', { before });
+    assert.equal(await page.getByRole('region', { name: 'Conditions' }).locator('summary').innerText(), `${counted} are healthy`);
+    assert.equal(await page.getByRole('region', { name: 'Other problems' }).count(), mode === 'local' ? 0 : 1);
+    await says(page, quiet);
+  });
+}
+
 test('a leader that changes is seen and said without a reload', async (t) => {
   const { mock, page } = await open(t, '#/shop/orders');
   await page.getByRole('row', { name: /^orders-1.*Leader/ }).waitFor();

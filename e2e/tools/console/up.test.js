@@ -30,6 +30,7 @@ test('somebody looks on while the leader is killed', { timeout: 100_000 }, async
   await page.goto(address);
   await page.locator('.clusters a').click();
   await says(page, '3 of 3 members are healthy');
+  await says(page, /^(\d+) of \1 are healthy$/);
   const leads = () => page.getByRole('row', { name: /★? ?Leader/ }).locator('th').innerText().then((text) => text.split('\n')[0]);
   const former = await leads();
   const killed = Date.now();

@@ -10,6 +10,8 @@ import { Tasks } from './tasks.js';
 
 const REMEMBERED = 30;
 const ROLES = { leader: 'Leader', follower: 'Follower', learner: 'Learner', down: 'Down' };
+// A cluster of kvorum up always runs on one machine and has no backups.
+const NOT_LOCAL = ['BackupHealthy', 'FaultDomainsSpread'];
 
 /** The page of one cluster: its members, the operator's current action, and its backups, certificates and Events. */
 export class ClusterPage {
@@ -70,6 +72,7 @@ export class ClusterPage {
     const state = html`<p class="verdict ${tone}"><strong>${word}</strong> <span>${summary(cluster)}</span></p>`;
     // Without an operator nobody records actions, backups, certificates or Events.
     const managed = this.#app.me.mode !== 'endpoints';
+    const facts = cluster.conditions.filter(({ type }) => this.#app.me.mode !== 'local' || !NOT_LOCAL.includes(type));
     return html`${connection(this.#feed)}
       ${head(this.#route, tone, ring(tone, ringOf(cluster)), state)}
       ${alarms(this.#app, this.#route, cluster)}
@@ -80,10 +83,10 @@ export class ClusterPage {
         ${this.#seen.length ? this.#changes() : nothing}
       </div>
       ${cluster.standby ? standby(cluster.standby) : nothing}
-      ${wrong(cluster, this.#app.me.mode)}
+      ${wrong(cluster, facts)}
       <section aria-labelledby="members" class=${tone}><h2 id="members">Members</h2>${members(cluster)}</section>
       ${managed ? this.#records(cluster) : nothing}
-      <section aria-labelledby="conditions"><h2 id="conditions">Conditions</h2>${conditions(cluster)}</section>`;
+      <section aria-labelledby="conditions"><h2 id="conditions">Conditions</h2>${conditions(facts)}</section>`;
   }
 
   #records(cluster) {
@@ -91,7 +94,7 @@ export class ClusterPage {
         <section aria-labelledby="backups"><h2 id="backups">Backups</h2>${backups(cluster, this.#app.me.mode)}</section>
         <section aria-labelledby="certificates"><h2 id="certificates">Certificates</h2>${certificates(cluster)}</section>
       </div>
-      <section aria-labelledby="events"><h2 id="events">Events</h2>${events(cluster, this.#every, () => {
+      <section aria-labelledby="events"><h2 id="events">Events</h2>${events(cluster, this.#app.me.mode, this.#every, () => {
         this.#every = !this.#every;
         this.#app.changed();
       })}</section>`;
@@ -145,10 +148,9 @@ function versions(members) {
 }
 
 /** Lists the unhealthy conditions that the page's header and the operator's section do not already show. */
-function wrong(cluster, mode) {
-  // A cluster of kvorum up always runs on one machine and has no backups.
-  const said = ['Ready', 'Progressing', ...(mode === 'local' ? ['BackupHealthy', 'FaultDomainsSpread'] : [])];
-  const found = cluster.conditions.filter(({ good, type, message }) => !good && message && message !== cluster.message && !said.includes(type));
+function wrong(cluster, facts) {
+  const said = ['Ready', 'Progressing'];
+  const found = facts.filter(({ good, type, message }) => !good && message && message !== cluster.message && !said.includes(type));
   return found.length
     ? html`<section aria-labelledby="wrong" class="wrong"><h2 id="wrong">Other problems</h2>
         <dl>${found.map(({ type, reason, message, since }) => html`<div>

@@ -60,12 +60,12 @@ export function certificates({ certificates: known }) {
   );
 }
 
-export function events({ events: told, may }, every, turn) {
+export function events({ events: told, may }, mode, every, turn) {
   if (!may.events) {
     return notice('rest', 'No permission to see Events', 'You need the RBAC permission to list Events in this namespace.');
   }
   if (!told.length) {
-    return html`<p class="muted">There are no Events. Kubernetes deletes Events after an hour.</p>`;
+    return html`<p class="muted">${mode === 'local' ? 'There have been no Events since kvorum up started.' : 'There are no Events. Kubernetes deletes Events after an hour.'}</p>`;
   }
   const line = ({ type, reason, message, object, count: times, last }) => html`<li>
     <span class="kind">${type === 'Warning' ? sign('warn') : nothing}</span>
@@ -77,7 +77,7 @@ export function events({ events: told, may }, every, turn) {
     ${told.length > FEW ? html`<button type="button" class="plain" @click=${turn}>${every ? 'Show the newest only' : `Show all ${told.length}`}</button>` : nothing}`;
 }
 
-export function conditions({ conditions: facts }) {
+export function conditions(facts) {
   const well = facts.filter((fact) => fact.good).length;
   return html`<details><summary>${well} of ${facts.length} are healthy</summary>
     ${table(
