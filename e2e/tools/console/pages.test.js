@@ -34,7 +34,7 @@ test('a broken cluster says what is wrong and what the operator waits for', asyn
   await says(page, 'bring back one of the two members');
   await says(page, 'writes are refused until space is freed');
   const member = page.getByRole('row', { name: /^carts-2/ });
-  assert.match(await member.innerText(), /Alarm NOSPACE[\s\S]*1\.9 GiB of 2 GiB \(nearly full\)/);
+  assert.match(await member.innerText(), /Alarm NOSPACE[\s\S]*1\.9 GiB of 2 GiB \(2\.1 GB\), nearly full/);
   assert.match(await page.getByRole('row', { name: /^carts-members/ }).innerText(), /5 days/);
   assert.equal(await page.title(), 'carts: Quorum lost – Kvorum');
 });
@@ -250,6 +250,13 @@ test('the key tree opens at the largest prefix, and names a full quota', async (
   assert.match(await page.getByRole('row', { name: /^events\// }).innerText(), /100% of quota\s+88%\s+9,000\s+8 MiB/);
   await page.getByRole('button', { name: '/registry/' }).click();
   await page.getByRole('row', { name: /^events\// }).waitFor({ state: 'detached' });
+});
+
+test('a quota also has the decimal size that the commands print', async (t) => {
+  const { page } = await open(t, '#/shop/orders/usage');
+  assert.match(await page.getByRole('table', { name: 'Quotas' }).innerText(), /8 MiB of 8 MiB \(8\.4 MB\)/);
+  const said = await page.evaluate(async () => [999, 1000, 1150, 1e8, 2 ** 33].map((await import('/console/units.js')).bothUnits));
+  assert.deepEqual(said, ['999 B', '1000 B (1.0 kB)', '1.1 KiB (1.2 kB)', '95 MiB (100.0 MB)', '8 GiB (8.6 GB)']);
 });
 
 test('names that clients choose stay text on every page', async (t) => {

@@ -4,6 +4,7 @@ import { alarms } from './alarms.js';
 import { backups, certificates, conditions, events } from './records.js';
 import { differences, ringOf, summary, verdict } from './health.js';
 import { bytes, count, plural, sentence, spaced, span } from './words.js';
+import { bothUnits } from './units.js';
 import { Query } from './query.js';
 import { resource } from './route.js';
 import { Tasks } from './tasks.js';
@@ -202,6 +203,6 @@ function database({ dbSize, dbSizeInUse, quota }) {
   if (!quota) {
     return html`${bytes(dbSize)}${used}`;
   }
-  return html`${bytes(dbSize)} of ${bytes(quota)} ${dbSize >= 0.9 * quota ? html`<strong>(nearly full)</strong>` : nothing}
+  return html`${bytes(dbSize)} of ${bothUnits(quota)}${dbSize >= 0.9 * quota ? html`, <strong>nearly full</strong>` : nothing}
     ${bar(quota, dbSize, dbSizeInUse)}${used}`;
 }

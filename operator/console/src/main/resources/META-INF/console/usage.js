@@ -1,6 +1,7 @@
 import { html, nothing } from './lit-html/lit-html.js';
 import { bar, choice, foreign, head, notice, sign, table } from './parts.js';
 import { base64url, bytesOf, content, escaped, line } from './bytes.js';
+import { bothUnits } from './units.js';
 import { Query } from './query.js';
 import { address, resource } from './route.js';
 import { bytes, count, plural } from './words.js';
@@ -153,12 +154,12 @@ export class UsagePage {
     if (!quotas.length) {
       return html`<p class="muted">No prefix has a quota. Set one with <code>kvorum quota set</code>.</p>`;
     }
-    const used = (now, max, format) => (max ? html`${format(now)} of ${format(max)}${bar(max, now)}` : html`${format(now)} <span class="muted">(no limit)</span>`);
+    const used = (now, max, format, formatMax = format) => (max ? html`${format(now)} of ${formatMax(max)}${bar(max, now)}` : html`${format(now)} <span class="muted">(no limit)</span>`);
     return table(
       'Quotas',
       [
         { title: 'Prefix', cell: ({ prefix }) => html`<a href=${this.#keys({ prefix: escaped(prefix) })}>${prefixOf(prefix)}</a>` },
-        { title: 'Live bytes', cell: ({ size, maxBytes }) => used(size.liveBytes, maxBytes, bytes) },
+        { title: 'Live bytes', cell: ({ size, maxBytes }) => used(size.liveBytes, maxBytes, bytes, bothUnits) },
         { title: 'Keys', cell: ({ size, maxKeys }) => used(size.keys, maxKeys, count) },
       ],
       quotas.toSorted((one, other) => share(other) - share(one)),
