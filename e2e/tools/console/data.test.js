@@ -243,6 +243,7 @@ test('kvorum up with mTLS and authentication', { timeout: 400_000 }, async (t) =
     await says(page, 'the store refuses this for your user');
     await go('/keys?prefix=shop/gone/');
     await page.getByRole('link', { name: 'Look for deletions' }).click();
+    await page.getByRole('row', { name: 'shop/gone/raced' }).locator('time').waitFor();
     const restore = async (name, text) => {
       await page.getByRole('table', { name: 'Deleted keys' }).getByRole('link', { name }).click();
       await value.filter({ hasText: text }).waitFor();

@@ -149,6 +149,16 @@ test('a key is followed while it is open, and former values can be seen', async 
   await page.locator('.history li').first().filter({ hasText: 'deleted' }).waitFor();
 });
 
+test('a key’s history has the times that are known, also of a change that has just arrived', async (t) => {
+  const { mock, page } = await open(t, '#/shop/orders/keys?key=L2NvbmZpZy9jdXJyZW5jeQ', { timezoneId: 'Europe/Berlin' });
+  const row = (text) => page.locator('.history li').filter({ hasText: text });
+  assert.equal(await row('CHF').locator('time').innerText(), '24/12/2026, 13:04:02');
+  assert.equal(await row('EUR').locator('time').count(), 0);
+  const sent = Date.now();
+  mock.store.delete('/config/currency');
+  assert.ok(Date.parse(await row('deleted').locator('time').getAttribute('datetime')) >= sent);
+});
+
 test('changes are seen as they happen, and no more than can be read', async (t) => {
   const { mock, page } = await open(t, '#/shop/orders/keys?prefix=%2Fnew%2F');
   await page.getByRole('button', { name: 'Watch' }).click();

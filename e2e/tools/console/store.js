@@ -46,7 +46,9 @@ export class Store {
 
   history(key, limit) {
     const writes = this.#writes.filter((write) => write.key.equals(key)).reverse();
-    return { items: writes.slice(0, limit).map(change), more: writes.length > limit, compacted: false };
+    // Revision N was written N seconds after noon, and the time of the first write is unknown.
+    const times = Object.fromEntries(writes.filter(({ revision }) => revision > 2).map(({ revision }) => [revision, new Date(Date.UTC(2026, 11, 24, 12, 0, revision)).toISOString()]));
+    return { items: writes.slice(0, limit).map(change), more: writes.length > limit, compacted: false, times };
   }
 
   /** Reports each change under a prefix after a revision. Returns a function that cancels the watch. */

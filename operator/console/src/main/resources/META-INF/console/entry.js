@@ -1,5 +1,5 @@
 import { html, nothing } from './lit-html/lit-html.js';
-import { foreign, glance, notice } from './parts.js';
+import { foreign, glance, moment, notice } from './parts.js';
 import { bytesOf, content, dump, indented, line, textOf } from './bytes.js';
 import { bringBack, edit, remove } from './editor.js';
 import { Query } from './query.js';
@@ -58,7 +58,8 @@ export class Entry {
 
   #add(change) {
     this.#app.say(change.type === 'delete' ? 'The key was deleted.' : 'The key has changed.');
-    this.#events = [change, ...this.#events].slice(0, HISTORY + 1);
+    // A watch reports no time, so that of the arrival stands in for it.
+    this.#events = [{ ...change, at: new Date().toISOString() }, ...this.#events].slice(0, HISTORY + 1);
     if (!this.#route.revision) {
       this.#timer ||= setTimeout(() => {
         this.#timer = 0;
@@ -183,17 +184,19 @@ export class Entry {
     </div>`;
   }
 
-  #list({ more, compacted }) {
+  #list({ more, compacted, times }) {
     const all = this.#changes;
     const current = this.#route.revision || this.#pair.data?.modRevision;
     const row = (change, index) => {
       const { revision, type } = change;
+      const time = moment(times[revision] ?? change.at);
       if (type === 'delete') {
-        return html`<li><span class="number">${count(revision)}</span>${glance(change)}</li>`;
+        return html`<li><span class="number">${count(revision)}</span>${time}${glance(change)}</li>`;
       }
       const from = all.slice(index + 1).find((earlier) => earlier.type === 'put')?.revision;
       return html`<li>
         <span class="number"><a href=${this.#at({ revision })} aria-current=${revision === current ? 'true' : nothing}>${count(revision)}</a></span>
+        ${time}
         ${glance(change)}
         ${from ? html`<a href=${this.#at({ revision, from })} aria-label="Diff of revision ${count(revision)}">Diff</a>` : nothing}
       </li>`;

@@ -3,7 +3,7 @@ import { LOGIN_REQUIRED } from './api.js';
 import { create } from './editor.js';
 import { Entry } from './entry.js';
 import { Changes } from './watch.js';
-import { connection, foreign, head, notice, table, trouble, waiting } from './parts.js';
+import { connection, foreign, head, moment, notice, table, trouble, waiting } from './parts.js';
 import { base64url, bytesOf, line, typed } from './bytes.js';
 import { bytes, count } from './words.js';
 import { address, resource } from './route.js';
@@ -178,9 +178,9 @@ export class KeysPage {
 
   /** Each deletion leads to the key's last value. */
   #deletions(there) {
-    const { items, more, compacted } = this.#list;
+    const { items, more, compacted, times } = this.#list;
     const link = ({ key, revision }) => html`<a href=${there({ key: base64url(bytesOf(key)), revision: String(BigInt(revision) - 1n) })}>${foreign(line(key))}</a>`;
-    const columns = [{ title: 'Key', cell: link }, { title: 'Deleted at revision', number: true, cell: ({ revision }) => count(revision) }];
+    const columns = [{ title: 'Key', cell: link }, { title: 'Time', cell: ({ revision }) => (times[revision] ? moment(times[revision]) : '–') }, { title: 'Deleted at revision', number: true, cell: ({ revision }) => count(revision) }];
     const earlier = more ? 'Earlier deletions are not shown. Type a longer prefix, or run kvorum history.' : compacted ? 'Earlier revisions have been compacted.' : 'This is the whole history.';
     return items.length
       ? html`${table('Deleted keys', columns, items)}<p class="hint">${earlier} A key may exist again. To restore a whole prefix, run <code>kvorum undo</code>.</p>`

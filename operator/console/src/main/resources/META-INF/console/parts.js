@@ -46,6 +46,15 @@ export function when(time, now = Date.now()) {
   return time ? html`<time datetime=${time} title=${new Date(time).toLocaleString()}>${ago(time, now)}</time>` : nothing;
 }
 
+/**
+ * Shows the date and the time of a change.
+ *
+ * @param {string | undefined} time in ISO 8601, or undefined if no member knows it
+ */
+export function moment(time) {
+  return time ? html`<time class="muted" datetime=${time}>${new Date(time).toLocaleString()}</time>` : nothing;
+}
+
 /** Shows untrusted text. Control characters are made visible, and cannot reorder the text around it. */
 export function foreign(text, broken = false) {
   return html`<bdi>${parts(text, broken).map((part, index) => (index % 2 ? html`<span class="mark">${part}</span>` : part))}</bdi>`;

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The JSON responses of the console's API. Unknown values are {@code null}. Revisions, indexes and
@@ -144,6 +145,9 @@ final class Responses {
       String yaml) {}
 
   record History(List<Change> items, boolean more, boolean compacted) {}
+
+  /** A history with the times of its revisions, as far as a member knows them. */
+  record TimedHistory(@JsonUnwrapped History history, Map<String, String> times) {}
 
   /** A put or a deletion. The history of a single key omits the key. A Secret has no value here. */
   record Change(

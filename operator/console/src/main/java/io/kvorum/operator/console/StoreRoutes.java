@@ -32,7 +32,7 @@ final class StoreRoutes {
     Map<String, RequestDispatcher.Handler> routes = new HashMap<>();
     routes.put("access", (caller, request) -> Json.text(gate.access(caller, request.cluster())));
     routes.put("diagnosis", (caller, request) -> Json.text(gate.diagnose(caller, request)));
-    routes.put("deleted", read((store, ask) -> new KeyReader(store).deleted(ask.bytes("prefix"))));
+    routes.put("deleted", read(StoreRoutes::deleted));
     routes.put("keys", read(StoreRoutes::page));
     routes.put("key", read(StoreRoutes::pair));
     routes.put("history", read(StoreRoutes::history));
@@ -147,9 +147,18 @@ final class StoreRoutes {
     return KeyValues.pair(version(store, request, "revision"), reveals(request));
   }
 
-  private static Responses.History history(StoreSession store, ApiRequest request) {
-    return new KeyReader(store)
-        .history(request.requiredBytes("key"), request.limit(HISTORY_DEFAULT, HISTORY_MAX));
+  private static Responses.TimedHistory history(StoreSession store, ApiRequest request) {
+    ByteString key = request.requiredBytes("key");
+    int limit = request.limit(HISTORY_DEFAULT, HISTORY_MAX);
+    return timed(store, new KeyReader(store).history(key, limit));
+  }
+
+  private static Responses.TimedHistory deleted(StoreSession store, ApiRequest request) {
+    return timed(store, new KeyReader(store).deleted(request.bytes("prefix")));
+  }
+
+  private static Responses.TimedHistory timed(StoreSession store, Responses.History history) {
+    return new Responses.TimedHistory(history, ChangeTimes.of(store, history.items()));
   }
 
   private static ValueDiff diff(StoreSession store, ApiRequest request) {

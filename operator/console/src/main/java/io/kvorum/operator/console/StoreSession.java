@@ -9,6 +9,7 @@ import io.kvorum.client.Failover;
 import io.kvorum.client.Login;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.shared.grpc.GrpcKeys;
+import io.kvorum.operator.shared.grpc.StoreAdmin.Endpoint;
 import io.kvorum.operator.shared.objects.ClusterRef;
 import io.kvorum.operator.shared.store.StoreState.MemberAnswer;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
@@ -49,6 +50,20 @@ final class StoreSession {
   <Q, A> A read(MethodDescriptor<Q, A> method, Q request, int bytesMax) {
     return keys()
         .call(Failover.Kind.IDEMPOTENT, connections.members(cluster), method, request, bytesMax);
+  }
+
+  /** Sends a request for what only this member knows. */
+  <Q, A> A readAt(Endpoint member, MethodDescriptor<Q, A> method, Q request) {
+    return keys().call(Failover.Kind.IDEMPOTENT, List.of(member), method, request, RESPONSE_BYTES);
+  }
+
+  /** Returns the members that have responded recently, the leader first. */
+  List<Endpoint> responding() {
+    List<String> names =
+        connections.state(ref).answers().stream().map(MemberAnswer::member).toList();
+    return connections.members(cluster).stream()
+        .filter(member -> names.contains(member.member()))
+        .toList();
   }
 
   /** Sends a request that is not repeated once it may have been applied. */

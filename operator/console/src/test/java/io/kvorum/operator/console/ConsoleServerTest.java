@@ -10,6 +10,8 @@ import io.grpc.stub.ServerCalls;
 import io.kvorum.operator.shared.grpc.StoreAdmin.Endpoint;
 import io.kvorum.operator.shared.objects.ClusterRef;
 import io.kvorum.protocol.v1.LoadGrpc;
+import io.kvorum.protocol.v1.TimesGrpc;
+import io.kvorum.protocol.v1.TimesOfResponse;
 import io.kvorum.protocol.v1.TopResponse;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;
@@ -30,6 +32,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -557,6 +560,55 @@ class ConsoleServerTest {
       assertThat(get(path, "ann-token").body()).contains("batch");
       assertThat(get(path, "ben-token").body()).contains("90%").doesNotContain("batch");
       assertThat(get(path, "eve-token").statusCode()).isEqualTo(403);
+    }
+  }
+
+  /** Returns the services of a member that has the key "a" at revision 9, and knows these times. */
+  private static List<ServerServiceDefinition> withTimes(FakeKeys keys, Map<Long, Long> millis) {
+    var times =
+        ServerServiceDefinition.builder(TimesGrpc.SERVICE_NAME)
+            .addMethod(
+                TimesGrpc.getTimesOfMethod(),
+                ServerCalls.asyncUnaryCall(
+                    (request, answer) -> {
+                      var known = TimesOfResponse.newBuilder();
+                      for (long revision : request.getRevisionsList()) {
+                        known.addTimesMillis(millis.getOrDefault(revision, 0L));
+                      }
+                      answer.onNext(known.build());
+                      answer.onCompleted();
+                    }));
+    return List.of(keys.with("a", ByteString.EMPTY).bindService(), times.build());
+  }
+
+  @Test
+  void aHistoryHasATimeThatOnlyTheSecondMemberKnows() throws Exception {
+    authorizer.give("ann", shop, ConsolePermission.KEYS);
+    try (FakeKeys keys = new FakeKeys();
+        FakeMember first = new FakeMember(false, withTimes(keys, Map.of()));
+        FakeMember second = new FakeMember(false, withTimes(keys, Map.of(9L, 60_000L)))) {
+      source.members = List.of(first.endpoint(), new Endpoint("kv-1", second.endpoint().clientUrl()));
+      serve(false, false);
+
+      JsonNode history = found("clusters/shop/kv/history?limit=1&key=YQ", "ann-token");
+
+      assertThat(history.at("/items/0/revision").asText()).isEqualTo("9");
+      assertThat(history.at("/times/9").asText()).isEqualTo("1970-01-01T00:01:00Z");
+    }
+  }
+
+  @Test
+  void aReleaseWithoutTimesStillHasAHistory() throws Exception {
+    authorizer.give("ann", shop, ConsolePermission.KEYS);
+    try (FakeKeys keys = new FakeKeys().with("a", ByteString.EMPTY);
+        FakeMember member = new FakeMember(false, List.of(keys.bindService()))) {
+      source.members = List.of(member.endpoint());
+      serve(false, false);
+
+      JsonNode history = found("clusters/shop/kv/history?limit=1&key=YQ", "ann-token");
+
+      assertThat(history.at("/items/0/revision").asText()).isEqualTo("9");
+      assertThat(history.path("times")).hasToString("{}");
     }
   }
 

@@ -134,6 +134,8 @@ class UpConsoleIT {
             .extracting(item -> item.path("type").asText() + item.at("/value/text").asText())
             .containsExactly("delete", "puttwo", "putone");
         assertThat(history.path("compacted").asBoolean()).isFalse();
+        assertThat(history.path("times").fieldNames()).toIterable().containsOnly("2", "3", "4");
+        assertThat(console("/deleted").at("/times/4")).isEqualTo(history.at("/times/4"));
 
         send(store + "compaction", "{\"revision\":\"3\"}");
         history = console("/history?key=" + KEY);
