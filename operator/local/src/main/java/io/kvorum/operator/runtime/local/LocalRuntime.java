@@ -446,6 +446,10 @@ public final class LocalRuntime implements ClusterRuntime {
     return processes.all().stream().anyMatch(processes::isAlive);
   }
 
+  boolean allAlive() {
+    return processes.all().stream().allMatch(processes::isAlive);
+  }
+
   /** Notes that the members have ended because they were asked to. */
   void suspended() {
     attempt(processes::suspended);

@@ -56,6 +56,7 @@ public final class Up {
   private String failure = "";
   private LocalClusterSource consoleSource;
   private MemberExits exits;
+  private Restart restart;
 
   Up(UpOptions options, Builds builds, PrintStream out, ClusterEngine.Progress progress) {
     this.options = options;
@@ -112,10 +113,14 @@ public final class Up {
       return 1;
     }
     state.accept(wanted.getSpec());
+    restart = new Restart(clock, this::tell);
     LocalRuntime runtime =
-        new LocalRuntime(places, state, new Processes(), builds, new Readiness(), clock, new SecureRandom(), this::tell);
+        new LocalRuntime(places, state, new Processes(), builds, new Readiness(), clock, new SecureRandom(), restart::publish);
     if (!wanted.getSpec().hibernated() && !hasPorts(places, runtime.stoppedSlots(), false)) {
       return 1;
+    }
+    if (!runtime.processes().isEmpty() && !runtime.anyAlive()) {
+      restart.begin();
     }
     exits = new MemberExits(places, runtime.processes());
     consoleSource = new LocalClusterSource(LocalFolder.open(options.data()), runtime::access, clock);
@@ -154,7 +159,7 @@ public final class Up {
       ClusterEngine.Outcome outcome = engine.pass();
       exits.since(runtime.processes()).forEach(this::say);
       tellFailure(outcome.waiting() ? "" : outcome.failure());
-      consoleSource.update(state.cluster(), runtime.endpoints());
+      consoleSource.update(restart.follow(state.cluster(), runtime.allAlive()), runtime.endpoints());
       show(state, runtime);
       retries.reset();
       return outcome.plan().requeueAfter().compareTo(LONGEST_PAUSE) < 0 ? outcome.plan().requeueAfter() : LONGEST_PAUSE;

@@ -86,6 +86,37 @@ class UpConsoleIT {
   }
 
   @Test
+  void aSecondStartShowsNoOutage() throws Exception {
+    Builds builds = Builds.of(List.of(Path.of(System.getProperty("kvorum.store"))));
+    UpOptions options =
+        new UpOptions(
+            Optional.empty(), 1, folder, ports.basePort(), new UpOptions.Console(true, 0, false));
+    PrintStream out = new PrintStream(told, true, StandardCharsets.UTF_8);
+    try (client;
+        ExecutorService threads = Executors.newSingleThreadExecutor()) {
+      for (int start = 1; start <= 2; start++) {
+        told.reset();
+        Up up = new Up(options, builds, out, ClusterEngine.Progress.NONE);
+        Future<Integer> running = threads.submit(up::run);
+        try {
+          address = printed();
+          while (!told.toString(StandardCharsets.UTF_8).contains("ENDPOINT")) {
+            JsonNode list = send(address.group(1) + "api/v1/clusters", "");
+            assertThat(list.findValuesAsText("phase")).doesNotContain("QuorumLost");
+            Thread.sleep(50);
+          }
+          assertThat(console("").path("events"))
+              .as("the warnings of start %d", start)
+              .noneMatch(event -> event.path("type").asText().equals("Warning"));
+        } finally {
+          up.stop();
+        }
+        assertThat(running.get(30, TimeUnit.SECONDS)).isZero();
+      }
+    }
+  }
+
+  @Test
   void itShowsAllThatAKeyWasAndNamesThePersonInTheAuditLog() throws Exception {
     int port = ports.basePort();
     Builds builds = Builds.of(List.of(Path.of(System.getProperty("kvorum.store"))));
