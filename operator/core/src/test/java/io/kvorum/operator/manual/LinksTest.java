@@ -50,6 +50,25 @@ class LinksTest {
   }
 
   @Test
+  void eachFieldOfTheReferenceHasAnAnchorThatDependsOnNoOtherField() throws IOException {
+    Path reference =
+        Files.copy(ROOT.resolve("docs/operator/reference.md"), folder.resolve("reference.md"));
+    Path page =
+        Files.writeString(
+            folder.resolve("page.md"),
+            """
+            [top](reference.md#kvorumclusterspecreplicas)
+            [in a list](reference.md#kvorumclusterspecquotasmaxbytes)
+            [in several kinds](reference.md#kvorumbackupspecclusterref)
+            """);
+
+    assertThat(Links.broken(page)).isEmpty();
+    assertThat(Links.headings(Files.readString(reference)))
+        .as("anchors that are numbered by their order")
+        .noneMatch(anchor -> anchor.matches(".*-[0-9]+"));
+  }
+
+  @Test
   void aLinkThatLeadsNowhereIsFound() throws IOException {
     Files.writeString(
         folder.resolve("other.md"),

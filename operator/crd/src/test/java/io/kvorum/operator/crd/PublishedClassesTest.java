@@ -128,7 +128,8 @@ class PublishedClassesTest {
 
   @Test
   void extendedStatusGatesNoFurtherField() throws IOException {
-    Pattern gated = Pattern.compile("(?m)^- `([\\w.]+)`.*needs? .*spec[.]extendedStatus");
+    Pattern gated =
+        Pattern.compile("(?m)^#### `[\\w.]+[.](\\w+)`\n\n.*needs? .*spec[.]extendedStatus");
     String reference = Files.readString(Path.of("../../docs/operator/reference.md"));
 
     assertThat(gated.matcher(reference).results().map(found -> found.group(1)))

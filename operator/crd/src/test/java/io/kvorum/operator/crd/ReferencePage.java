@@ -72,7 +72,7 @@ final class ReferencePage {
         fields(part, schema.getProperties().get(part)).stream()
             .filter(field -> isInternal(kind, part, field) == internal)
             .toList();
-    String head = "\n### " + kind + "." + part + "\n\n";
+    String head = "\n### " + kind + "." + part + (internal ? "\n\n" : "\n");
     return fields.isEmpty() ? "" : head + items(kind, part, "", fields);
   }
 
@@ -86,19 +86,33 @@ final class ReferencePage {
     StringBuilder items = new StringBuilder();
     for (Field field : fields) {
       String path = prefix + field.name();
-      String link = "[`%s.%s.%s`](#%s)".formatted(kind, part, path, kind.toLowerCase(Locale.ROOT));
+      String name = kind + "." + part + "." + path;
+      String link = "[`%s`](#%s)".formatted(name, anchor(internal ? kind : name));
       // A link would be no shorter than a single field.
       String earlier =
           field.children().size() > 1 ? printed.putIfAbsent(field.children(), link) : null;
-      items.append("- `%s`%s: %s".formatted(path, field.type(), field.description()));
+      String description = field.description();
+      String below = "";
       if (earlier == null) {
-        String below = items(kind, part, path + (field.list() ? "[]." : "."), field.children());
-        items.append("\n").append(below.indent(2));
+        below = items(kind, part, path + (field.list() ? "[]." : "."), field.children());
       } else {
-        items.append(" It has the fields of ").append(earlier).append(".\n");
+        description += " It has the fields of " + earlier + ".";
+      }
+      if (internal) {
+        items.append("- `%s`%s: %s\n%s".formatted(path, field.type(), description, below.indent(2)));
+      } else {
+        // With the kind and the part in its heading, a field's anchor depends on no other field.
+        String level = prefix.isEmpty() ? "####" : "#####";
+        String body = (field.type() + " " + description).strip();
+        items.append("\n%s `%s`\n\n%s\n%s".formatted(level, name, body, below));
       }
     }
     return items.toString();
+  }
+
+  /** Returns the anchor that GitHub and the site give to a heading with this name. */
+  private static String anchor(String name) {
+    return name.toLowerCase(Locale.ROOT).replaceAll("\\W", "");
   }
 
   private static List<Field> fields(String path, JSONSchemaProps schema) {
