@@ -34,10 +34,25 @@ test('a broken cluster says what is wrong and what the operator waits for', asyn
   await says(page, 'bring back one of the two members');
   await says(page, 'writes are refused until space is freed');
   const member = page.getByRole('row', { name: /^carts-2/ });
-  assert.match(await member.innerText(), /Alarm NOSPACE[\s\S]*1\.9 GiB of 2 GiB \(nearly full\)/);
+  assert.match(await member.innerText(), /Alarm NOSPACE[\s\S]*1\.9 GiB of 2 GiB \(2\.1 GB\), nearly full/);
   assert.match(await page.getByRole('row', { name: /^carts-members/ }).innerText(), /5 days/);
   assert.equal(await page.title(), 'carts: Quorum lost – Kvorum');
 });
+
+for (const [mode, counted, quiet] of [['local', '9 of 9', 'since kvorum up started'], ['kubernetes', '9 of 11', 'Kubernetes deletes Events']]) {
+  test(`backups, fault domains and the expiry of Events matter only on Kubernetes: ${mode}`, async (t) => {
+    const cluster = { ...healthy(), events: [] };
+    cluster.conditions = cluster.conditions.map((one) => (/^(Backup|Fault)/.test(one.type) ? { ...one, good: false, message: 'it is missing' } : one));
+    const before = (mock) => {
+      mock.me.mode = mode;
+      mock.show(cluster);
+    };
+    const { page } = await open(t, '#/shop/orders', { before });
+    assert.equal(await page.getByRole('region', { name: 'Conditions' }).locator('summary').innerText(), `${counted} are healthy`);
+    assert.equal(await page.getByRole('region', { name: 'Other problems' }).count(), mode === 'local' ? 0 : 1);
+    await says(page, quiet);
+  });
+}
 
 test('a leader that changes is seen and said without a reload', async (t) => {
   const { mock, page } = await open(t, '#/shop/orders');
@@ -132,6 +147,16 @@ test('a key is followed while it is open, and former values can be seen', async 
   await page.getByRole('link', { name: 'Show the latest revision' }).click();
   await says(page, 'This key does not exist');
   await page.locator('.history li').first().filter({ hasText: 'deleted' }).waitFor();
+});
+
+test('a key’s history has the times that are known, also of a change that has just arrived', async (t) => {
+  const { mock, page } = await open(t, '#/shop/orders/keys?key=L2NvbmZpZy9jdXJyZW5jeQ', { timezoneId: 'Europe/Berlin' });
+  const row = (text) => page.locator('.history li').filter({ hasText: text });
+  assert.equal(await row('CHF').locator('time').innerText(), '24/12/2026, 13:04:02');
+  assert.equal(await row('EUR').locator('time').count(), 0);
+  const sent = Date.now();
+  mock.store.delete('/config/currency');
+  assert.ok(Date.parse(await row('deleted').locator('time').getAttribute('datetime')) >= sent);
 });
 
 test('changes are seen as they happen, and no more than can be read', async (t) => {
@@ -235,6 +260,13 @@ test('the key tree opens at the largest prefix, and names a full quota', async (
   assert.match(await page.getByRole('row', { name: /^events\// }).innerText(), /100% of quota\s+88%\s+9,000\s+8 MiB/);
   await page.getByRole('button', { name: '/registry/' }).click();
   await page.getByRole('row', { name: /^events\// }).waitFor({ state: 'detached' });
+});
+
+test('a quota also has the decimal size that the commands print', async (t) => {
+  const { page } = await open(t, '#/shop/orders/usage');
+  assert.match(await page.getByRole('table', { name: 'Quotas' }).innerText(), /8 MiB of 8 MiB \(8\.4 MB\)/);
+  const said = await page.evaluate(async () => [999, 1000, 1150, 1e8, 2 ** 33].map((await import('/console/units.js')).bothUnits));
+  assert.deepEqual(said, ['999 B', '1000 B (1.0 kB)', '1.1 KiB (1.2 kB)', '95 MiB (100.0 MB)', '8 GiB (8.6 GB)']);
 });
 
 test('names that clients choose stay text on every page', async (t) => {
