@@ -77,7 +77,7 @@
     <kvorum.apiserver.required>false</kvorum.apiserver.required>
     <!-- True switches off every step that writes classes or resources. -->
     <kvorum.prebuilt>false</kvorum.prebuilt>
-    <protoc.skip>${kvorum.prebuilt}</protoc.skip>
+    <protobuf.skip>${kvorum.prebuilt}</protobuf.skip>
     <exec.skip>${kvorum.prebuilt}</exec.skip>
     <maven.antrun.skip>${kvorum.prebuilt}</maven.antrun.skip>
     <maven.resources.skip>${kvorum.prebuilt}</maven.resources.skip>
@@ -739,9 +739,9 @@
           </configuration>
         </plugin>
         <plugin>
-          <groupId>org.xolstice.maven.plugins</groupId>
+          <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>0.6.1</version>
+          <version>5.1.14</version>
         </plugin>
       </plugins>
     </pluginManagement>

@@ -69,10 +69,10 @@ interrupt() { # signal
 
 run_maven() { # sets status
 	: >"$log"
-	# The two JVM options avoid full collections. With the collector "bf", Maven 3.9 downloads POMs in parallel.
+	# The two JVM options avoid full collections.
 	MVNW_NOTICE_FD=8 MAVEN_OPTS="-XX:InitialRAMPercentage=6 -XX:MetaspaceSize=256m ${MAVEN_OPTS:-}" "$here/mvnw" -B -T1C \
 		-Plauncher -pl store/server,operator/local -am -Dmaven.test.skip -Dkvorum.aot.skip \
-		-Daether.dependencyCollector.impl=bf "-Dkvorum.dist=$output/store" "-Dkvorum.operator.dist=$output/operator" package </dev/null 8>&2 >>"$log" 2>&1 &
+		"-Dkvorum.dist=$output/store" "-Dkvorum.operator.dist=$output/operator" package </dev/null 8>&2 >>"$log" 2>&1 &
 	maven=$!
 	show_progress </dev/null >/dev/null 9>&- &
 	progress=$!

@@ -50,7 +50,7 @@ func newBareTree(t *testing.T, downloader string) *bareTree {
 	must(t, os.CopyFS(b.path(".mvn/wrapper"), os.DirFS("../../../.mvn/wrapper")))
 	b.pin(jdk)
 	b.write("build", fakeBuild)
-	b.write("bin/mvn", "#!/bin/sh\n[ \"$2\" != --version ] || { echo Apache Maven 3.9.0; exit; }\n\"$JAVA_HOME/bin/javac\" && exec ./build \"$@\"\n")
+	b.write("bin/mvn", "#!/bin/sh\n[ \"$2\" != --version ] || { echo Apache Maven 3.10.0; exit; }\n\"$JAVA_HOME/bin/javac\" && exec ./build \"$@\"\n")
 	b.write("bin/uname", "#!/bin/sh\necho Linux aarch64\n")
 	for _, name := range strings.Fields(downloader + " sh flock dirname cat find cksum sort uniq cut sed grep tee date mkdir rm mv cp chmod sleep tr awk" +
 		" head tail getconf timeout sha256sum tar gzip sync") {

@@ -23,13 +23,13 @@ import (
 )
 
 const (
-	archivePath = "/org/apache/maven/apache-maven/3.9.99/apache-maven-3.9.99-bin.zip"
+	archivePath = "/org/apache/maven/apache-maven/3.10.99/apache-maven-3.10.99-bin.zip"
 	password    = "s3cr3t"
 	limit       = 3 * time.Minute
 )
 
 var (
-	archive = zipOf("apache-maven-3.9.99/bin/mvn", fakeMaven("3.9.99"))
+	archive = zipOf("apache-maven-3.10.99/bin/mvn", fakeMaven("3.10.99"))
 	realJDK string
 	// quickJDK runs the downloader from classes that are compiled once, which saves two seconds of CPU per test.
 	quickJDK string
@@ -73,7 +73,7 @@ func writeScript(path, content string) error {
 }
 
 func prepareJDK() error {
-	if err := writeScript(filepath.Join(quickJDK, "bin/mvn"), fakeMaven("3.9.0")); err != nil {
+	if err := writeScript(filepath.Join(quickJDK, "bin/mvn"), fakeMaven("3.10.0")); err != nil {
 		return err
 	}
 	find := exec.Command("../../../mvnw")
@@ -139,7 +139,7 @@ func must(t *testing.T, err error) {
 func (m *machine) write(path, content string) { must(m.t, writeScript(path, content)) }
 
 func (m *machine) pin(archive []byte) {
-	m.write(m.project+"/.mvn/wrapper/maven.properties", fmt.Sprintf("version=3.9.99\nsha512=%x\n", sha512.Sum512(archive)))
+	m.write(m.project+"/.mvn/wrapper/maven.properties", fmt.Sprintf("version=3.10.99\nsha512=%x\n", sha512.Sum512(archive)))
 }
 
 func (m *machine) set(variables ...string) { m.env = append(m.env, variables...) }
@@ -168,7 +168,7 @@ func (m *machine) check(succeeds bool, args []string, texts ...string) {
 
 func (m *machine) runsPinnedMaven(args ...string) {
 	m.t.Helper()
-	m.check(true, args, "Apache Maven 3.9.99")
+	m.check(true, args, "Apache Maven 3.10.99")
 	m.cacheHolds(1)
 }
 

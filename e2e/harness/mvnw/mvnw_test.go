@@ -20,7 +20,7 @@ func TestMavenIsDownloadedOnceWithOnlyAJDK(t *testing.T) {
 	m, r := newMachine(t), serve(t, nil)
 	m.set("JAVA_HOME=" + realJDK)
 	m.settings(mirrors(mirror("company", "*", r.URL+"/")))
-	m.check(true, []string{"test", "-Dname=two words", "*"}, "downloading "+r.URL+archivePath, "Apache Maven 3.9.99", "[test][-Dname=two words][*]")
+	m.check(true, []string{"test", "-Dname=two words", "*"}, "downloading "+r.URL+archivePath, "Apache Maven 3.10.99", "[test][-Dname=two words][*]")
 	m.runsPinnedMaven("--offline")
 	if n := r.requests.Load(); n != 1 {
 		t.Errorf("there were %d requests", n)
@@ -43,7 +43,7 @@ func TestConcurrentRunsShareOneInstallation(t *testing.T) {
 	m.set("MVNW_REPOURL=" + r.URL)
 	var runs sync.WaitGroup
 	for range 2 {
-		runs.Go(func() { m.check(true, nil, "Apache Maven 3.9.99") })
+		runs.Go(func() { m.check(true, nil, "Apache Maven 3.10.99") })
 	}
 	runs.Wait()
 	m.cacheHolds(1)
@@ -227,23 +227,23 @@ func TestOfflineDownloadsNothing(t *testing.T) {
 func TestAnInstalledMavenIsUsedUnlessItIsTooOld(t *testing.T) {
 	m := newMachine(t)
 	m.set("MVNW_REPOURL=" + serve(t, nil).URL)
-	for _, version := range []string{"3.8.7", "3.8.10", "3.10.0", "4.0.0-rc-4"} {
+	for _, version := range []string{"3.10.0", "3.11.1", "4.0.0-rc-4"} {
 		m.write(m.bin+"/mvn", fakeMaven(version))
 		m.check(true, nil, "Apache Maven "+version)
 	}
 	m.cacheHolds(0)
-	for _, version := range []string{"3.8.6", "3.6.3", "2.2.1"} {
+	for _, version := range []string{"3.9.16", "3.8.7", "2.2.1"} {
 		m.write(m.bin+"/mvn", fakeMaven(version))
-		m.check(true, nil, "Maven "+version+" is older than 3.8.7", "Apache Maven 3.9.99")
+		m.check(true, nil, "Maven "+version+" is older than 3.10", "Apache Maven 3.10.99")
 	}
-	m.write(m.home+"/maven/bin/mvn", fakeMaven("3.9.1"))
+	m.write(m.home+"/maven/bin/mvn", fakeMaven("3.10.1"))
 	m.set("MAVEN_HOME=" + m.home + "/maven")
-	m.check(true, nil, "Apache Maven 3.9.1")
+	m.check(true, nil, "Apache Maven 3.10.1")
 }
 
 func TestTheDirectoryChangesUnlessAPOMIsNamed(t *testing.T) {
 	m := newMachine(t)
-	m.write(m.bin+"/mvn", fakeMaven("3.9.0"))
+	m.write(m.bin+"/mvn", fakeMaven("3.10.0"))
 	for _, args := range []string{"-f a/pom.xml", "-fa/pom.xml", "-f=a/pom.xml", "-q --file a", "--file=a/pom.xml test", "-file a"} {
 		m.check(true, strings.Fields(args), "in "+m.at+".")
 	}

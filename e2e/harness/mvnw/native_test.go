@@ -12,7 +12,7 @@ func TestGraalVMIsTheLastJDKThatIsTried(t *testing.T) {
 	must(t, err)
 	// The script searches the system's directories, so the copy asks for a version that no machine has.
 	m.write(m.project+"/mvnw", strings.Replace(string(script), "MIN_JDK=25", "MIN_JDK=999", 1))
-	m.write(m.bin+"/mvn", fakeMaven("3.9.1"))
+	m.write(m.bin+"/mvn", fakeMaven("3.10.1"))
 	graalVM, plain := m.home+"/.jdks/graalvm", m.home+"/.jdks/temurin"
 	m.write(graalVM+"/bin/javac", "#!/bin/sh\necho javac 999\n")
 	m.write(graalVM+"/bin/native-image", "")

@@ -32,7 +32,7 @@ class JavaChoiceTest {
             .replaceFirst("LAST_TESTED_JDK=\\d+", "LAST_TESTED_JDK=102"));
     write("lib/kvorum.jar", "");
     write("lib/collector.bash", "");
-    write("bin/mvn", "#!/bin/sh\necho Apache Maven 3.9.0; exec \"$JAVA_HOME/bin/java\"");
+    write("bin/mvn", "#!/bin/sh\necho Apache Maven 3.10.0; exec \"$JAVA_HOME/bin/java\"");
 
     Path untested = installJdk(103);
     assertThat(runWith(untested)).endsWith("ran 103");
