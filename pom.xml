@@ -90,20 +90,20 @@
     <log.manager>java.util.logging.LogManager</log.manager>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
-    <quarkus.version>3.40.2</quarkus.version>
+    <quarkus.version>3.40.2.1</quarkus.version>
     <josdk.version>5.5.0</josdk.version>
     <!-- The Fabric8 line of Java Operator SDK ${josdk.version}. -->
     <fabric8.version>7.8.0</fabric8.version>
     <!-- These three are ahead of quarkus-bom, for their security fixes. Quarkus substitutes private code of Netty, so run store/native/analyze after an update. -->
     <netty.version>4.1.142.Final</netty.version>
-    <jackson.version>2.22.4</jackson.version>
+    <jackson.version>2.23.1</jackson.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <protoc.version>4.36.2</protoc.version>
+    <protoc.version>4.37.1</protoc.version>
     <!-- gRPC 1.83 is built on Netty 4.2, and Quarkus 3 on Netty 4.1. -->
     <grpc.version>1.82.4</grpc.version>
     <grpc-generator.version>1.82.2</grpc-generator.version>
     <!-- The version that Google's auth library declares; quarkus-bom has an older one. -->
-    <google-http-client.version>2.2.0</google-http-client.version>
+    <google-http-client.version>2.2.1</google-http-client.version>
     <spring-boot.version>3.5.7</spring-boot.version>
     <spring-cloud-commons.version>4.3.0</spring-cloud-commons.version>
     <!-- The version in quarkus-bom, 2.7.10, does not resolve. Applications bring their own. -->
@@ -472,7 +472,7 @@
         <plugins>
           <plugin>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.4.0</version>
+            <version>3.5.0</version>
             <executions>
               <execution>
                 <goals>
@@ -640,7 +640,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>@{argLine} ${kvorum.jvm.flags}</argLine>
             <trimStackTrace>false</trimStackTrace>
@@ -708,7 +708,7 @@
         <plugin>
           <!-- Runs the classes named *IT, which use the packaged distributions. -->
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <executions>
             <execution>
               <goals>

@@ -38,7 +38,7 @@
       <!-- Compares two versions of a value. Java Operator SDK uses the same version. -->
       <groupId>io.github.java-diff-utils</groupId>
       <artifactId>java-diff-utils</artifactId>
-      <version>4.17</version>
+      <version>4.18</version>
     </dependency>
     <dependency>
       <!-- The build extracts the schemas from it, and tests build objects with it. The programs do not have it. -->
@@ -62,7 +62,7 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
-        <version>3.6.4</version>
+        <version>3.8.1</version>
         <executions>
           <execution>
             <id>schemas</id>

@@ -10,7 +10,7 @@
   <artifactId>kvorum-repository</artifactId>
   <name>Kvorum backup repository</name>
   <properties>
-    <awssdk.version>2.61.7</awssdk.version>
+    <awssdk.version>2.61.10</awssdk.version>
     <log.manager>org.jboss.logmanager.LogManager</log.manager>
   </properties>
   <dependencies>
@@ -79,7 +79,7 @@
     <dependency>
       <groupId>com.google.auth</groupId>
       <artifactId>google-auth-library-oauth2-http</artifactId>
-      <version>1.58.0</version>
+      <version>1.61.0</version>
       <exclusions>
         <exclusion>
           <groupId>org.apache.httpcomponents</groupId>
