@@ -1,13 +1,13 @@
 #!/bin/bash
 # Checks the Go files that are not in older-go.txt with go vet and staticcheck. Any finding fails the check.
-#   checks/go.sh       needs Go 1.26; installs staticcheck into checks/target
+#   checks/go.sh       needs Go 1.27; installs staticcheck into checks/target
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . checks/common.bash
-command -v go >/dev/null || { echo "checks/go.sh: go is missing. Install Go 1.26: https://go.dev/doc/install" >&2; exit 2; }
+command -v go >/dev/null || { echo "checks/go.sh: go is missing. Install Go 1.27: https://go.dev/doc/install" >&2; exit 2; }
 # These are the two names of one release.
-STATICCHECK=2026.1
-STATICCHECK_MODULE=v0.7.0
+STATICCHECK=2026.2.2
+STATICCHECK_MODULE=v0.8.2
 older=checks/older-go.txt
 failed=0
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks the JavaScript files that are not in older-js.txt with Oxlint, and those of the console with TypeScript too. Any finding fails the check.
-#   checks/js.sh       needs npm and Node.js 20.19, or 22.12 or later; installs both tools into checks/target
+#   checks/js.sh       needs npm and Node.js 26; installs both tools into checks/target
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . checks/common.bash
@@ -12,7 +12,7 @@ failed=0
 install_tools() {
 	command -v npm >/dev/null || { echo "checks/js.sh: npm is missing; install nodejs and npm" >&2; exit 2; }
 	# These packages pin all their other dependencies, so no lock file is needed.
-	local library packages=(oxlint@1.100.0 typescript@7.1.2 @types/trusted-types@2.0.7)
+	local library packages=(oxlint@1.101.0 typescript@7.1.2 @types/trusted-types@2.0.7)
 	for library in lit-html uplot; do # The types are those of the versions that the console ships.
 		packages+=("$library@$(sed -n "/<artifactId>$library</{n; s/.*<version>\(.*\)<.*/\1/p;}" operator/console/pom.xml)")
 	done

@@ -2,7 +2,7 @@
 # Checks the text that users read against the word list and style in checks/prose/Kvorum. Any finding fails the check.
 #   checks/prose.sh             all Markdown, the CRDs, the chart, help texts, and the strings of the operator and console
 #   checks/prose.sh FILE...     only these files
-# Needs Python 3. Uses the vale on the PATH, or installs it into checks/target with micromamba or Go.
+# Needs Python 3.15. Uses the vale on the PATH, or installs it into checks/target with micromamba or Go.
 set -euo pipefail
 checks=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 # These are the versions that conda-forge and the Go module proxy offer. Both pass lint_test.py.

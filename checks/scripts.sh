@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks the shell and Python scripts that are not in older-scripts.txt (shellcheck, ruff, mypy), all Go files (gofmt), and the workflows (actionlint).
 # It also checks the copies of the version, and the lists of exempt files. Any finding fails it.
-#   checks/scripts.sh       needs Go, shellcheck, and Python 3 with venv; installs ruff, mypy and actionlint into checks/target
+#   checks/scripts.sh       needs Go, shellcheck, and Python 3.15 with venv; installs ruff, mypy and actionlint into checks/target
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . checks/common.bash
@@ -47,7 +47,7 @@ fi
 
 if [ ${#pythons[@]} -gt 0 ]; then
 	venv=checks/target/python
-	[[ -x $venv/bin/mypy && -x $venv/bin/ruff ]] || { python3 -m venv $venv && $venv/bin/pip -q install mypy==1.18.2 ruff==0.17.8 types-PyYAML; }
+	[[ -x $venv/bin/mypy && -x $venv/bin/ruff ]] || { python3 -m venv $venv && $venv/bin/pip -q install mypy==2.5.0 ruff==0.17.8 types-PyYAML; }
 	$venv/bin/ruff check --quiet --no-cache --config checks/ruff.toml "${pythons[@]}" || failed=1
 	# Check one directory at a time, because scripts in different directories may have the same name.
 	while read -r folder; do

@@ -4,8 +4,6 @@
 licences.py SBOM.json OUT JAR-FOLDER...     writes OUT/THIRD-PARTY.md and OUT/texts/JAR/...
 """
 
-from __future__ import annotations
-
 import json
 import re
 import sys

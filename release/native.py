@@ -4,8 +4,6 @@
 native.py ARCHITECTURE DIR      prints the line of MADE-OF for DIR/bin/kvorum, or fails if that is not for Linux on ARCHITECTURE
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 import sys

@@ -4,8 +4,6 @@
 notes.py CHANGELOG VERSION
 """
 
-from __future__ import annotations
-
 import re
 import sys
 from pathlib import Path

@@ -9,8 +9,6 @@ oci.py chart CHART.tgz OUT                a packed Helm chart, as `helm push` pu
 oci.py bundle FOLDER NAME OUT             an OLM bundle (manifests/ and metadata/) as an image
 """
 
-from __future__ import annotations
-
 import gzip
 import hashlib
 import io

@@ -9,8 +9,6 @@ OLM makes the operator's account, rights and kinds itself, and it has no place f
 A bundle cannot hold an admission policy either. The operator finds out by itself whether it runs on OpenShift.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -6,8 +6,6 @@ sbom.py SBOM.json PACKAGES.txt CONSOLE-POM VERSION ARCHITECTURE=RUNTIME...      
 RUNTIME is the directory of a Java runtime or of a native executable.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import sys

@@ -25,6 +25,12 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
+      - uses: actions/setup-node@v6
+        with:
+          node-version: "26"
       # A new repository or a fork has no Pages yet, and a workflow's token cannot enable them.
       - id: pages
         uses: actions/configure-pages@v6

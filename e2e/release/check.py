@@ -10,8 +10,6 @@ With --clone it also builds the store from a fresh clone.
 A check that cannot run here fails, unless --allow-skip names it. The last line is "N passed, N failed, N skipped".
 """
 
-from __future__ import annotations
-
 import argparse
 import hashlib
 import json

@@ -1,8 +1,6 @@
 #!/usr/bin/env python3
 """Builds tiny images with images/pom.xml, as release/build does for a native executable. It needs gcc, and no built tree."""
 
-from __future__ import annotations
-
 import json
 import platform
 import shutil

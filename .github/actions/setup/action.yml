@@ -1,5 +1,5 @@
 name: Set up the build tools
-description: Installs the JDK, Go and micromamba, and restores the caches of Maven and Go.
+description: Installs the JDK, Go, Python, Node.js and micromamba, and restores the caches of Maven and Go.
 inputs:
   cache:
     description: The name of the cache. Jobs download and compile different things, so each has its own. Without a name, nothing is cached.
@@ -13,8 +13,14 @@ runs:
         java-version: "25"
     - uses: actions/setup-go@v6
       with:
-        go-version: "1.26"
+        go-version: "1.27"
         cache: false
+    - uses: actions/setup-python@v6
+      with:
+        python-version-file: .python-version
+    - uses: actions/setup-node@v6
+      with:
+        node-version: "26"
     # With micromamba, the scripts download Kubernetes and actionlint instead of compiling them.
     - uses: mamba-org/setup-micromamba@v2
       with:

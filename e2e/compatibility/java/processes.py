@@ -62,7 +62,7 @@ class Processes:
         self.children.append(Child(process, log))
         return self.children[-1]
 
-    def __enter__(self) -> "Processes":
+    def __enter__(self) -> Processes:
         return self
 
     def __exit__(self, failure: type[BaseException] | None, *details: object) -> None:

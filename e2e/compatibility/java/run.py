@@ -280,11 +280,11 @@ def require_tests(project: Path, count: int) -> None:
 
 
 CASES: dict[str, Callable[[Setup, Processes], None]] = {
-    "grpc-protobuf-3": partial(grpc, "1.85.1", "3.25.9", lambda logins: logins.password),
-    "grpc-protobuf-4": partial(grpc, "1.85.1", "4.36.2", lambda logins: logins.socket),
+    "grpc-protobuf-3": partial(grpc, "1.86.0", "3.25.9", lambda logins: logins.password),
+    "grpc-protobuf-4": partial(grpc, "1.86.0", "4.37.1", lambda logins: logins.socket),
     "grpc-oldest": partial(grpc, "1.62.2", "3.25.1", lambda logins: logins.certificate),
     "spring-boot-3": partial(spring, "3.5.7", "2025.0.0"),
-    "spring-boot-4": partial(spring, "4.0.1", "2025.1.0"),
+    "spring-boot-4": partial(spring, "4.2.1", "2026.0.1"),
     "spring-https": spring_https,
     "grpc-incompatible": incompatible_grpc,
     "grpc-compatible": compatible_grpc,

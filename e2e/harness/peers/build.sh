@@ -4,7 +4,7 @@
 #   build.sh OUTDIR suites     etcd, etcdctl, etcdutl, etcd's black-box suite tests/common as common.test, and its certificates
 #   build.sh OUTDIR older      the same of etcd 3.6 into OUTDIR/3.6, and an etcdctl of 3.4 as OUTDIR/etcdctl34
 #   build.sh OUTDIR 3.5        etcd, etcdctl and etcdutl of 3.5 into OUTDIR/3.5
-# Needs Go 1.26 and module access.
+# Needs Go 1.27 and module access.
 # Versions are those of go.mod, conformance/go.mod, etcd35/go.mod, etcd36/go.mod and etcdctl34/go.mod, checked by go.sum.
 # What these modules share with ../../kubernetes/k8s/mod/k8s has the same version and flags there, so that Go compiles it once.
 set -eu

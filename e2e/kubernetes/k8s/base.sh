@@ -6,7 +6,7 @@ set -euo pipefail
 out=$1
 t=$(mktemp -d)
 trap 'rm -rf "$t"' EXIT
-r=$t/root lib=lib/$(gcc -dumpmachine)
+r=$t/root lib=lib/$(gcc -print-multiarch)
 mkdir -p "$r"/{etc,tmp,proc,sys,dev,lib64} "$r/$lib"
 chmod 1777 "$r/tmp"
 echo 'root:x:0:0::/:/none

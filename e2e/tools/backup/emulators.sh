@@ -11,7 +11,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 bin=${PEERS_BIN:-$here/../../harness/peers/bin}
 host=${EMULATOR_HOST:-127.0.0.1}
 read -ra emulators <<<"${EMULATORS:-azure gcs}"
-azurite_version=3.35.0
+azurite_version=3.38.0
 azurite=$bin/azurite-$azurite_version
 
 free_port() {

@@ -7,7 +7,7 @@
 #   s3.sh stop DIR          ends what was started there
 #   s3.sh certificates DIR  only makes the authority and the certificate, for another server
 # S3_HOST (default: 127.0.0.1) is the address that it listens on.
-# Needs Go 1.26 and module access to build, python3 and curl, and openssl for TLS.
+# Needs Go 1.27 and module access to build, python3 and curl, and openssl for TLS.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 bin=${PEERS_BIN:-$here/../../harness/peers/bin}

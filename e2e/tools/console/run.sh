@@ -2,7 +2,7 @@
 # The console in a real Chromium: first against a mock server, then against real members.
 #   run.sh [NODE-OPTION ...]    e.g. --test-name-pattern=token
 # Environment: CHROMIUM  the browser (default: chromium on PATH)
-# Needs Node.js 20 and the built operator. As root everything runs in a network namespace of its own; else ports 2379 to 2382 must be free.
+# Needs Node.js 26 and the built operator. As root everything runs in a network namespace of its own; else ports 2379 to 2382 must be free.
 set -euo pipefail
 cd "$(dirname "$0")"
 browser=${CHROMIUM:-$(command -v chromium || command -v chromium-browser || command -v google-chrome || true)}

@@ -1,7 +1,5 @@
 """A Docker engine and Podman in namespaces of their own, which share no socket, image or network with the machine's."""
 
-from __future__ import annotations
-
 import json
 import os
 import shlex

@@ -1,7 +1,5 @@
 """Makes the base images and the image archives for the suite, without a registry."""
 
-from __future__ import annotations
-
 import fcntl
 import platform
 import shutil

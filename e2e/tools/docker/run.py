@@ -5,8 +5,6 @@ It builds a clone of the last commit, and packs the image archives from the buil
 The last line is "N passed, N failed".
 """
 
-from __future__ import annotations
-
 import argparse
 import base64
 import json

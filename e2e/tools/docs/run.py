@@ -8,8 +8,6 @@ the built distribution, the others are etcd's own. What a page leaves running is
 The last line is "N passed, N failed"; the exit code is 1 when a page failed and 2 when none could run.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import re

@@ -3,8 +3,6 @@
     python3 e2e/tools/docs/run_test.py
 """
 
-from __future__ import annotations
-
 import subprocess
 import tempfile
 import unittest

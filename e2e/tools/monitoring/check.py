@@ -7,8 +7,6 @@ DASHBOARD is the dashboard's file, TLS a directory with ca.crt, server.crt and s
 the members accept as a client certificate. Each query must return data within a minute. Needs `prometheus`.
 """
 
-from __future__ import annotations
-
 import base64
 import http.client
 import json

@@ -7,7 +7,7 @@
   <properties>
     <kvorum.version>0.8.0</kvorum.version>
     <kvorum.repository>file:///opt/kvorum/maven</kvorum.repository>
-    <grpc.version>1.85.1</grpc.version>
+    <grpc.version>1.86.0</grpc.version>
     <protobuf.version>3.25.9</protobuf.version>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>

@@ -1,6 +1,6 @@
 module peers/etcdctl34
 
-go 1.26.0
+go 1.27.0
 
 // 3.4.15: releases before 3.5 have no version that Go modules accept, so its commit is named.
 require go.etcd.io/etcd v0.5.0-alpha.5.0.20210226220824-aa7126864d82

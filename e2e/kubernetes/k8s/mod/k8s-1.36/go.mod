@@ -1,6 +1,6 @@
 module k8sbin/k8s136
 
-go 1.26.0
+go 1.27.0
 
 // The published module k8s.io/kubernetes requires its staging modules at v0.0.0
 // and replaces them by folders that a module archive does not have; each is
