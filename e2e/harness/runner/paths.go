@@ -33,7 +33,7 @@ func requiredRows() []row {
 		{javaBuild + "store/protocol/ store/client/ checks/api.sh", "api-of-client"},
 		{"store/raft/model/ store/raft/src/main/", "model"},
 		{"charts/ crds/", "chart"},
-		{"*.md docs/ dev LICENSE NOTICE .editorconfig .gitignore", everyChange},
+		{"*.md docs/ dev LICENSE NOTICE .editorconfig .gitignore .python-version", everyChange},
 	}
 }
 
