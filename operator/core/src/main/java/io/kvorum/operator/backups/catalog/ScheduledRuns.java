@@ -115,7 +115,7 @@ public final class ScheduledRuns {
       }
       newer += (isInPlace(one) ? 1 : 0) + (Place.of(one).equals(place) ? recorded : 0);
     }
-    return displaced;
+    return List.copyOf(displaced);
   }
 
   private static Instant taken(KvorumBackup run) {
