@@ -33,12 +33,11 @@ public final class InstanceSelector {
   public static InstanceSelector fromSettings(Map<String, String> settings) {
     Map<String, String> own = new TreeMap<>(settings);
     own.keySet().removeIf(name -> !isSetting(name));
-    own.forEach(
-        (name, value) -> {
-          if (value.isEmpty()) {
-            throw new IllegalArgumentException(name + " is empty; give it a value or remove it");
-          }
-        });
+    own.forEach((name, value) -> {
+      if (value.isEmpty()) {
+        throw new IllegalArgumentException(name + " is empty; give it a value or remove it");
+      }
+    });
     return new InstanceSelector(own);
   }
 

@@ -130,13 +130,12 @@ class AgentRegistrationIT extends RegistrationContract {
   void aShortFailureOfTheProbeDoesNotCostTheEntryWhileTheStoreIsFull() throws Throwable {
     Subject subject = registered(600);
     KeyValue entry = pair(key).orElseThrow();
-    whileFull(
-        () -> {
-          subject.setReady(false);
-          Await.until("the removal is postponed", () -> subject.reports("the store is full"));
-          subject.setReady(true);
-          Await.until("the entry is held", subject::held);
-          assertThat(pair(key)).contains(entry);
-        });
+    whileFull(() -> {
+      subject.setReady(false);
+      Await.until("the removal is postponed", () -> subject.reports("the store is full"));
+      subject.setReady(true);
+      Await.until("the entry is held", subject::held);
+      assertThat(pair(key)).contains(entry);
+    });
   }
 }

@@ -67,11 +67,9 @@ class BalancersTest {
             Map.of(
                 "random_subsetting_experimental",
                 Map.of("childPolicy", ROUND_ROBIN, "subsetSize", 2.0)))
-        .filter(
-            policy ->
-                LoadBalancerRegistry.getDefaultRegistry()
-                        .getProvider(policy.keySet().iterator().next())
-                    != null);
+        .filter(policy ->
+            LoadBalancerRegistry.getDefaultRegistry().getProvider(policy.keySet().iterator().next())
+                != null);
   }
 
   private final class Provider extends NameResolverProvider {

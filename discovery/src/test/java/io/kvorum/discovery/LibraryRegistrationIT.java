@@ -16,9 +16,8 @@ class LibraryRegistrationIT extends RegistrationContract {
   @Override
   Subject start(List<String> endpoints, String name, int ttlSeconds) {
     ServiceInstance instance = new ServiceInstance(key, ADDRESS, METADATA);
-    return new Library(
-        () ->
-            LeasedPut.register(instance, Duration.ofSeconds(ttlSeconds), options(endpoints, name)));
+    return new Library(() ->
+        LeasedPut.register(instance, Duration.ofSeconds(ttlSeconds), options(endpoints, name)));
   }
 
   /**

@@ -507,16 +507,15 @@ abstract class RegistrationContract {
   @Test
   void aFullStoreKeepsEntriesLetsThemLeaveAndTakesThemBackLater() throws Throwable {
     Subject subject = registered(SHORT_TTL);
-    whileFull(
-        () -> {
-          awaitRenewals(2);
-          assertThat(subject.held()).isTrue();
-          subject.setReady(false);
-          Await.until("the entry is gone", () -> value().equals(ABSENT));
-          subject.setReady(true);
-          Await.until("the refusal is reported", () -> subject.reports("database space exceeded"));
-          assertThat(subject.held()).isFalse();
-        });
+    whileFull(() -> {
+      awaitRenewals(2);
+      assertThat(subject.held()).isTrue();
+      subject.setReady(false);
+      Await.until("the entry is gone", () -> value().equals(ABSENT));
+      subject.setReady(true);
+      Await.until("the refusal is reported", () -> subject.reports("database space exceeded"));
+      assertThat(subject.held()).isFalse();
+    });
     awaitHeld(subject);
     whileFull(() -> subject.leave(true));
     assertThat(keysOfService()).isEmpty();

@@ -16,10 +16,9 @@ public final class OrdersClient {
 
   public static void main(String[] args) throws InterruptedException {
     ServiceDirectory orders = ServiceDirectory.open("services/orders");
-    orders.listen(
-        instances ->
-            System.out.println(
-                "instances: " + instances.stream().map(ServiceInstance::address).toList()));
+    orders.listen(instances ->
+        System.out.println(
+            "instances: " + instances.stream().map(ServiceInstance::address).toList()));
 
     ManagedChannel channel =
         Grpc.newChannelBuilder("kvorum:///services/orders", InsecureChannelCredentials.create())

@@ -33,10 +33,9 @@ public class OrdersResource {
     return Stork.getInstance()
         .getService("orders")
         .getInstances()
-        .map(
-            instances ->
-                instances.stream()
-                    .map(instance -> instance.getHost() + ":" + instance.getPort())
-                    .collect(Collectors.joining(" ")));
+        .map(instances ->
+            instances.stream()
+                .map(instance -> instance.getHost() + ":" + instance.getPort())
+                .collect(Collectors.joining(" ")));
   }
 }

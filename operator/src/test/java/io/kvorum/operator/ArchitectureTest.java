@@ -84,14 +84,13 @@ class ArchitectureTest {
   void theMapOfTheFeaturesNamesTheExportedPackages() throws IOException {
     String page = Files.readString(Path.of("../docs/internals/operator.md"));
 
-    EXPORTED.forEach(
-        (feature, packages) ->
-            assertThat(
-                    page.lines()
-                        .filter(line -> line.startsWith("| `" + feature + "` |"))
-                        .findFirst()
-                        .orElseThrow())
-                .endsWith("| `" + String.join("`, `", packages) + "` |"));
+    EXPORTED.forEach((feature, packages) ->
+        assertThat(
+                page.lines()
+                    .filter(line -> line.startsWith("| `" + feature + "` |"))
+                    .findFirst()
+                    .orElseThrow())
+            .endsWith("| `" + String.join("`, `", packages) + "` |"));
   }
 
   @Test

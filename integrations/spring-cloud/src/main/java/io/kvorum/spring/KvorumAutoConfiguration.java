@@ -83,10 +83,8 @@ public class KvorumAutoConfiguration {
       ObjectProvider<KvorumRegistration> bean,
       InetUtils network) {
     KvorumRegistration registration =
-        bean.getIfAvailable(
-            () ->
-                new KvorumRegistration(
-                    properties.registration(), context.getEnvironment(), network));
+        bean.getIfAvailable(() ->
+            new KvorumRegistration(properties.registration(), context.getEnvironment(), network));
     return new KvorumAutoRegistration(context, registry, properties, registration);
   }
 

@@ -209,21 +209,19 @@ public final class Followed {
             request,
             PAGE_NANOS,
             pageSize.bytesMax())
-        .whenComplete(
-            (answer, failure) ->
-                inTurn(
-                    mine,
-                    () -> {
-                      if (failure == null) {
-                        then.accept(answer);
-                        return;
-                      }
-                      Status status = Status.fromThrowable(failure);
-                      smaller(request, status)
-                          .ifPresentOrElse(
-                              less -> range(mine, channel, less, then),
-                              () -> failed(channel, status));
-                    }));
+        .whenComplete((answer, failure) ->
+            inTurn(
+                mine,
+                () -> {
+                  if (failure == null) {
+                    then.accept(answer);
+                    return;
+                  }
+                  Status status = Status.fromThrowable(failure);
+                  smaller(request, status)
+                      .ifPresentOrElse(
+                          less -> range(mine, channel, less, then), () -> failed(channel, status));
+                }));
   }
 
   /** Asks for fewer keys, and finally for a single key without its value. */
@@ -242,12 +240,11 @@ public final class Followed {
   }
 
   private void inTurn(int mine, Runnable task) {
-    context.execute(
-        () -> {
-          if (!closed && mine == attempt) {
-            task.run();
-          }
-        });
+    context.execute(() -> {
+      if (!closed && mine == attempt) {
+        task.run();
+      }
+    });
   }
 
   private void take(int mine, Channel channel, RangeResponse page, long at, boolean serializable) {

@@ -221,14 +221,13 @@ public final class FollowedInstances<V> implements Followed.Listener {
     evicted = false;
     freed = false;
     listedNanos = System.nanoTime();
-    retention.ifPresent(
-        present -> {
-          boolean wasWaiting = present.isWaiting();
-          present.reset();
-          if (wasWaiting) {
-            listener.retained(0);
-          }
-        });
+    retention.ifPresent(present -> {
+      boolean wasWaiting = present.isWaiting();
+      present.reset();
+      if (wasWaiting) {
+        listener.retained(0);
+      }
+    });
     listener.begin();
   }
 
@@ -343,11 +342,10 @@ public final class FollowedInstances<V> implements Followed.Listener {
     if (!asking) {
       present
           .question()
-          .ifPresent(
-              question -> {
-                asking = true;
-                ask(question, System.nanoTime() + TimeUnit.SECONDS.toNanos(ANSWER_SECONDS));
-              });
+          .ifPresent(question -> {
+            asking = true;
+            ask(question, System.nanoTime() + TimeUnit.SECONDS.toNanos(ANSWER_SECONDS));
+          });
     }
     if (tick.isEmpty() && present.isWaiting()) {
       tick = Optional.of(context.schedule(() -> tick(present), 1, TimeUnit.SECONDS, timer));
@@ -373,14 +371,12 @@ public final class FollowedInstances<V> implements Followed.Listener {
             LeasesGrpc.getListExpiriesMethod(),
             request,
             deadlineNanos - System.nanoTime())
-        .whenComplete(
-            (response, failure) ->
-                context.execute(
-                    () -> {
-                      if (mine == listing) {
-                        answered(question, deadlineNanos, response, failure);
-                      }
-                    }));
+        .whenComplete((response, failure) ->
+            context.execute(() -> {
+              if (mine == listing) {
+                answered(question, deadlineNanos, response, failure);
+              }
+            }));
   }
 
   /**

@@ -72,31 +72,28 @@ final class HostResolver extends NameResolver {
           Arrays.stream(InetAddress.getAllByName(host))
               .map(address -> new EquivalentAddressGroup(new InetSocketAddress(address, port)))
               .toList();
-      report(
-          () ->
-              listener.onResult(
-                  ResolutionResult.newBuilder()
-                      .setAddressesOrError(StatusOr.fromValue(addresses))
-                      .build()));
+      report(() ->
+          listener.onResult(
+              ResolutionResult.newBuilder()
+                  .setAddressesOrError(StatusOr.fromValue(addresses))
+                  .build()));
     } catch (UnknownHostException unknown) {
-      report(
-          () ->
-              listener.onError(
-                  Status.UNAVAILABLE
-                      .withDescription("Unable to resolve host " + host)
-                      .withCause(unknown)));
+      report(() ->
+          listener.onError(
+              Status.UNAVAILABLE
+                  .withDescription("Unable to resolve host " + host)
+                  .withCause(unknown)));
     }
   }
 
   private void report(Runnable outcome) {
     args.getSynchronizationContext()
-        .execute(
-            () -> {
-              resolving = false;
-              if (!closed) {
-                outcome.run();
-              }
-            });
+        .execute(() -> {
+          resolving = false;
+          if (!closed) {
+            outcome.run();
+          }
+        });
   }
 
   @Override

@@ -119,18 +119,17 @@ public final class KubernetesFields {
     Map<String, Object> fields = new LinkedHashMap<>();
     message
         .getAllFields()
-        .forEach(
-            (field, value) -> {
-              if (value instanceof Message embedded && EMBEDDED.contains(field.getName())) {
-                fields.putAll(fields(embedded));
-                return;
-              }
-              Object shown = field.isRepeated() ? repeated(field, (List<?>) value) : single(value);
-              // Kubernetes also encodes the strings and times that are not set.
-              if (!shown.equals("")) {
-                fields.put(field.getName(), shown);
-              }
-            });
+        .forEach((field, value) -> {
+          if (value instanceof Message embedded && EMBEDDED.contains(field.getName())) {
+            fields.putAll(fields(embedded));
+            return;
+          }
+          Object shown = field.isRepeated() ? repeated(field, (List<?>) value) : single(value);
+          // Kubernetes also encodes the strings and times that are not set.
+          if (!shown.equals("")) {
+            fields.put(field.getName(), shown);
+          }
+        });
     fields.putAll(unknown(message.getUnknownFields(), 0));
     return fields;
   }
@@ -178,18 +177,17 @@ public final class KubernetesFields {
   private static Map<String, Object> unknown(UnknownFieldSet set, int depth) {
     Map<String, Object> fields = new LinkedHashMap<>();
     set.asMap()
-        .forEach(
-            (number, field) -> {
-              List<Object> values = new ArrayList<>(field.getVarintList());
-              values.addAll(field.getFixed32List());
-              values.addAll(field.getFixed64List());
-              field.getLengthDelimitedList().stream()
-                  .filter(bytes -> !bytes.isEmpty())
-                  .forEach(bytes -> values.add(guess(bytes, depth)));
-              if (!values.isEmpty()) {
-                fields.put("field " + number, values.size() == 1 ? values.get(0) : values);
-              }
-            });
+        .forEach((number, field) -> {
+          List<Object> values = new ArrayList<>(field.getVarintList());
+          values.addAll(field.getFixed32List());
+          values.addAll(field.getFixed64List());
+          field.getLengthDelimitedList().stream()
+              .filter(bytes -> !bytes.isEmpty())
+              .forEach(bytes -> values.add(guess(bytes, depth)));
+          if (!values.isEmpty()) {
+            fields.put("field " + number, values.size() == 1 ? values.get(0) : values);
+          }
+        });
     return fields;
   }
 

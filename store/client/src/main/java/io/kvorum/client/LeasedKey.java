@@ -43,11 +43,10 @@ public record LeasedKey(ByteString key, long callNanos) {
             .build();
     return Calls.unary(channel, LeasesGrpc.getPutWithLeaseMethod(), request, callNanos)
         .thenApply(PutWithLeaseResponse::getTtl)
-        .exceptionallyCompose(
-            failure ->
-                Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED
-                    ? grantAndPut(channel, value, lease, ttlSeconds)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED
+                ? grantAndPut(channel, value, lease, ttlSeconds)
+                : CompletableFuture.failedFuture(failure));
   }
 
   private CompletableFuture<Long> grantAndPut(
@@ -91,11 +90,10 @@ public record LeasedKey(ByteString key, long callNanos) {
   public CompletableFuture<Void> revoke(Channel channel, long lease) {
     LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(lease).build();
     return Calls.unary(channel, LeaseGrpc.getLeaseRevokeMethod(), request, callNanos)
-        .handle(
-            (done, failure) ->
-                failure == null || Status.fromThrowable(failure).getCode() == Status.Code.NOT_FOUND
-                    ? CompletableFuture.<Void>completedFuture(null)
-                    : CompletableFuture.<Void>failedFuture(failure))
+        .handle((done, failure) ->
+            failure == null || Status.fromThrowable(failure).getCode() == Status.Code.NOT_FOUND
+                ? CompletableFuture.<Void>completedFuture(null)
+                : CompletableFuture.<Void>failedFuture(failure))
         .thenCompose(Function.identity());
   }
 }

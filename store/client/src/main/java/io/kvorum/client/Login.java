@@ -101,11 +101,10 @@ public final class Login {
         AuthenticateRequest.newBuilder().setName(name).setPassword(password).build();
     return Calls.unary(member, AuthGrpc.getAuthenticateMethod(), request, timeoutNanos)
         .thenApply(AuthenticateResponse::getToken)
-        .exceptionallyCompose(
-            failure ->
-                EtcdError.AUTHENTICATION_IS_NOT_ENABLED.is(Status.fromThrowable(failure))
-                    ? CompletableFuture.completedFuture(NONE)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            EtcdError.AUTHENTICATION_IS_NOT_ENABLED.is(Status.fromThrowable(failure))
+                ? CompletableFuture.completedFuture(NONE)
+                : CompletableFuture.failedFuture(failure));
   }
 
   /**
@@ -172,11 +171,10 @@ public final class Login {
     CompletableFuture<String> attempt = once(member, name, password, timeoutNanos);
     for (String alternative : alternatives) {
       attempt =
-          attempt.exceptionallyCompose(
-              failure ->
-                  EtcdError.AUTHENTICATION_FAILED.is(Status.fromThrowable(failure))
-                      ? once(member, name, alternative, timeoutNanos)
-                      : CompletableFuture.failedFuture(failure));
+          attempt.exceptionallyCompose(failure ->
+              EtcdError.AUTHENTICATION_FAILED.is(Status.fromThrowable(failure))
+                  ? once(member, name, alternative, timeoutNanos)
+                  : CompletableFuture.failedFuture(failure));
     }
     attempt.whenComplete((granted, failure) -> ended(running, password, granted, failure));
   }

@@ -45,11 +45,10 @@ public final class OpenStream<Q, A> {
     Context previous = Context.ROOT.attach();
     try {
       call = Headers.withLeader(channel).newCall(method, options);
-      endOnException(
-          () -> {
-            call.start(new Responses(onResponse), new Metadata());
-            call.request(1);
-          });
+      endOnException(() -> {
+        call.start(new Responses(onResponse), new Metadata());
+        call.request(1);
+      });
     } finally {
       Context.ROOT.detach(previous);
     }
@@ -107,12 +106,11 @@ public final class OpenStream<Q, A> {
     }
 
     private void whileOpen(Runnable task) {
-      context.execute(
-          () -> {
-            if (open) {
-              task.run();
-            }
-          });
+      context.execute(() -> {
+        if (open) {
+          task.run();
+        }
+      });
     }
 
     @Override

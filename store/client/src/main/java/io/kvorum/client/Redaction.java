@@ -112,11 +112,10 @@ public final class Redaction {
         arguments.stream()
             .filter(other -> other.startsWith("-"))
             .map(Redaction::flagName)
-            .anyMatch(
-                name ->
-                    SECRET_NAME.matcher(name).matches()
-                        || AUTH_TOKEN_NAME.matcher(name).matches()
-                        || USER_NAME.matcher(name).matches());
+            .anyMatch(name ->
+                SECRET_NAME.matcher(name).matches()
+                    || AUTH_TOKEN_NAME.matcher(name).matches()
+                    || USER_NAME.matcher(name).matches());
     return besideSecret ? MASK : value("", argument);
   }
 

@@ -152,10 +152,8 @@ public record ServiceEntry(String address, SortedMap<String, String> metadata) {
       metadata
           .getAsJsonObject()
           .asMap()
-          .forEach(
-              (name, value) ->
-                  texts.put(
-                      name, value.isJsonPrimitive() ? value.getAsString() : value.toString()));
+          .forEach((name, value) ->
+              texts.put(name, value.isJsonPrimitive() ? value.getAsString() : value.toString()));
     }
     return texts;
   }

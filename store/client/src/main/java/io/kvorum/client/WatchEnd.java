@@ -19,9 +19,7 @@ public final class WatchEnd {
     int text = reason.indexOf(DESCRIPTION);
     return EtcdError.of(text < 0 ? reason : reason.substring(text + DESCRIPTION.length()))
         .map(EtcdError::status)
-        .orElseGet(
-            () ->
-                Status.UNKNOWN.withDescription(
-                    reason.isEmpty() ? "the watch was cancelled" : reason));
+        .orElseGet(() ->
+            Status.UNKNOWN.withDescription(reason.isEmpty() ? "the watch was cancelled" : reason));
   }
 }

@@ -104,9 +104,8 @@ class ConnectionTest {
   }
 
   private static long call(Connection connection) {
-    return connection.call(
-        channel ->
-            KVGrpc.newBlockingStub(channel).range(RangeRequest.getDefaultInstance()).getCount());
+    return connection.call(channel ->
+        KVGrpc.newBlockingStub(channel).range(RangeRequest.getDefaultInstance()).getCount());
   }
 
   @Test

@@ -67,13 +67,12 @@ final class EntryFuzzer {
           ServiceEntry.parseAnySize(value.toStringUtf8()).isEmpty(),
           "an entry was skipped without a reason");
     }
-    parsed.ifPresent(
-        entry -> {
-          require(entry.metadata().size() <= EntryLimits.METADATA_FIELDS_MAX, "too many fields");
-          require(
-              ServiceEntry.parseAnySize(entry.toJson()).equals(parsed),
-              "an entry changes when it is written and read");
-        });
+    parsed.ifPresent(entry -> {
+      require(entry.metadata().size() <= EntryLimits.METADATA_FIELDS_MAX, "too many fields");
+      require(
+          ServiceEntry.parseAnySize(entry.toJson()).equals(parsed),
+          "an entry changes when it is written and read");
+    });
     return parsed.isPresent();
   }
 

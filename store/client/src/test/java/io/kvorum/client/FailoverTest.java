@@ -51,16 +51,15 @@ class FailoverTest extends KVGrpc.KVImplBase {
     server.start();
     // gRPC cannot close a connection without a GOAWAY frame, so a relay does it.
     relay = new ServerSocket(0, 1, LOOPBACK);
-    inBackground(
-        () -> {
-          while (true) {
-            Socket client = relay.accept();
-            relayed = client;
-            Socket member = new Socket(LOOPBACK, server.getPort());
-            inBackground(() -> client.getInputStream().transferTo(member.getOutputStream()));
-            inBackground(() -> member.getInputStream().transferTo(client.getOutputStream()));
-          }
-        });
+    inBackground(() -> {
+      while (true) {
+        Socket client = relay.accept();
+        relayed = client;
+        Socket member = new Socket(LOOPBACK, server.getPort());
+        inBackground(() -> client.getInputStream().transferTo(member.getOutputStream()));
+        inBackground(() -> member.getInputStream().transferTo(client.getOutputStream()));
+      }
+    });
   }
 
   private static void inBackground(Callable<?> task) {
@@ -80,11 +79,10 @@ class FailoverTest extends KVGrpc.KVImplBase {
       response.onNext(PutResponse.getDefaultInstance());
       response.onCompleted();
     } else if (fault.equals("DROP")) {
-      inBackground(
-          () -> {
-            relayed.close();
-            return null;
-          });
+      inBackground(() -> {
+        relayed.close();
+        return null;
+      });
     } else {
       response.onError(EtcdError.valueOf(fault).exception());
     }

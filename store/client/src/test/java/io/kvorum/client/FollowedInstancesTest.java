@@ -25,10 +25,9 @@ import org.junit.jupiter.api.Test;
 class FollowedInstancesTest implements FollowedInstances.Listener<String> {
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
   private final SynchronizationContext context =
-      new SynchronizationContext(
-          (thread, failure) -> {
-            throw new AssertionError(failure);
-          });
+      new SynchronizationContext((thread, failure) -> {
+        throw new AssertionError(failure);
+      });
   private final ManagedChannel channel = InProcessChannelBuilder.forName("no-server").build();
   private final Set<String> shown = new HashSet<>();
   private final List<FollowedInstances.Skipped> skipped = new ArrayList<>();
@@ -53,20 +52,19 @@ class FollowedInstancesTest implements FollowedInstances.Listener<String> {
     FollowedInstances<String> instances = follow(Duration.ZERO);
     CompletableFuture<Void> asked = new CompletableFuture<>();
     instances.started(() -> asked.complete(null));
-    context.execute(
-        () -> {
-          for (int i = 0; i < 150; i++) {
-            instances.put(pair("s/b/" + i));
-          }
-          instances.put(pair("s/a/1"));
-          instances.reached(1);
-          assertThat(shown).hasSize(100).contains("s/a/1");
-          assertThat(skipped).hasSize(51).filteredOn(FollowedInstances.Skipped::warn).hasSize(1);
-          for (int i = 0; i < 150; i++) {
-            instances.delete(pair("s/b/" + i).getKey());
-          }
-          instances.reached(2);
-        });
+    context.execute(() -> {
+      for (int i = 0; i < 150; i++) {
+        instances.put(pair("s/b/" + i));
+      }
+      instances.put(pair("s/a/1"));
+      instances.reached(1);
+      assertThat(shown).hasSize(100).contains("s/a/1");
+      assertThat(skipped).hasSize(51).filteredOn(FollowedInstances.Skipped::warn).hasSize(1);
+      for (int i = 0; i < 150; i++) {
+        instances.delete(pair("s/b/" + i).getKey());
+      }
+      instances.reached(2);
+    });
     asked.get(20, TimeUnit.SECONDS);
     CompletableFuture.runAsync(
             () -> {
@@ -81,20 +79,19 @@ class FollowedInstancesTest implements FollowedInstances.Listener<String> {
   @Test
   void deletedInstancesThatTheRetentionRemembersCountTowardTheBudget() {
     FollowedInstances<String> instances = follow(Duration.ofMinutes(5));
-    context.execute(
-        () -> {
-          instances.put(pair("s/a/1"));
-          for (int i = 0; i < 1_000; i++) {
-            instances.put(pair("s/b/" + i));
-            instances.delete(pair("s/b/" + i).getKey(), i + 1);
-          }
-          int remembered = 0;
-          for (int i = 0; i < 1_000; i++) {
-            remembered += instances.isDeleted("s/b/" + i) ? 1 : 0;
-          }
-          assertThat(remembered).isEqualTo(99);
-          assertThat(shown).contains("s/a/1");
-        });
+    context.execute(() -> {
+      instances.put(pair("s/a/1"));
+      for (int i = 0; i < 1_000; i++) {
+        instances.put(pair("s/b/" + i));
+        instances.delete(pair("s/b/" + i).getKey(), i + 1);
+      }
+      int remembered = 0;
+      for (int i = 0; i < 1_000; i++) {
+        remembered += instances.isDeleted("s/b/" + i) ? 1 : 0;
+      }
+      assertThat(remembered).isEqualTo(99);
+      assertThat(shown).contains("s/a/1");
+    });
   }
 
   @Override

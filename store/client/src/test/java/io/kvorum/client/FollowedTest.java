@@ -38,10 +38,9 @@ import org.junit.jupiter.api.Timeout;
 class FollowedTest {
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
   private final SynchronizationContext context =
-      new SynchronizationContext(
-          (thread, broken) -> {
-            throw new AssertionError(broken);
-          });
+      new SynchronizationContext((thread, broken) -> {
+        throw new AssertionError(broken);
+      });
   private final TreeMap<String, KeyValue> pairs = new TreeMap<>();
   private final List<StreamObserver<WatchResponse>> watches = new ArrayList<>();
 

@@ -192,13 +192,11 @@ final class PlannedCluster {
     List<ObjectVersion> collected = new ArrayList<>();
     for (int known = 0; known != gone.size(); ) {
       known = gone.size();
-      dependents.forEach(
-          (uid, it) -> {
-            if (!isPlanned(it.key) && gone.containsAll(it.owners) && gone.add(uid)) {
-              collected.add(
-                  ObjectVersion.of(registry, KeyValue.newBuilder().setKey(it.key).build()));
-            }
-          });
+      dependents.forEach((uid, it) -> {
+        if (!isPlanned(it.key) && gone.containsAll(it.owners) && gone.add(uid)) {
+          collected.add(ObjectVersion.of(registry, KeyValue.newBuilder().setKey(it.key).build()));
+        }
+      });
     }
     return collected;
   }

@@ -61,26 +61,25 @@ record ProtobufNode(Descriptor type, ByteString bytes) implements Node {
 
   @Override
   public void select(String path, Consumer<Object> found) throws IOException {
-    forEachField(
-        (_, field, encoded) -> {
-          Optional<String> rest = field == null ? Optional.empty() : below(field, path);
-          if (rest.isEmpty()) {
-            return;
-          }
-          Object value = value(field, encoded);
-          if (value instanceof ProtobufNode entry && field.isMapField()) {
-            rest = Node.below(entry.text("key"), rest.get()).map(inner -> "value." + inner);
-          }
-          if (value instanceof ProtobufNode message && rest.isPresent()) {
-            if (rest.get().isEmpty()) {
-              message.asInJson().ifPresent(found);
-            } else {
-              message.select(rest.get(), found);
-            }
-          } else if (rest.equals(Optional.of("")) && isSet(field, value)) {
-            found.accept(value);
-          }
-        });
+    forEachField((_, field, encoded) -> {
+      Optional<String> rest = field == null ? Optional.empty() : below(field, path);
+      if (rest.isEmpty()) {
+        return;
+      }
+      Object value = value(field, encoded);
+      if (value instanceof ProtobufNode entry && field.isMapField()) {
+        rest = Node.below(entry.text("key"), rest.get()).map(inner -> "value." + inner);
+      }
+      if (value instanceof ProtobufNode message && rest.isPresent()) {
+        if (rest.get().isEmpty()) {
+          message.asInJson().ifPresent(found);
+        } else {
+          message.select(rest.get(), found);
+        }
+      } else if (rest.equals(Optional.of("")) && isSet(field, value)) {
+        found.accept(value);
+      }
+    });
   }
 
   private static Optional<String> below(FieldDescriptor field, String path) {
@@ -124,17 +123,16 @@ record ProtobufNode(Descriptor type, ByteString bytes) implements Node {
       throw new IOException("the messages are nested too deeply");
     }
     int[] count = {1};
-    forEachField(
-        (_, field, encoded) -> {
-          if (field == null) {
-            // It may hold a message, whose smallest field takes two bytes.
-            count[0] += encoded.size() / 2;
-          } else if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
-            count[0] += ((ProtobufNode) value(field, encoded)).count(depth + 1);
-          } else {
-            count[0]++;
-          }
-        });
+    forEachField((_, field, encoded) -> {
+      if (field == null) {
+        // It may hold a message, whose smallest field takes two bytes.
+        count[0] += encoded.size() / 2;
+      } else if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
+        count[0] += ((ProtobufNode) value(field, encoded)).count(depth + 1);
+      } else {
+        count[0]++;
+      }
+    });
     return count[0];
   }
 
@@ -192,12 +190,11 @@ record ProtobufNode(Descriptor type, ByteString bytes) implements Node {
   ByteString content(String name) throws IOException {
     FieldDescriptor wanted = field(name);
     ByteString[] merged = {ByteString.EMPTY};
-    forEachField(
-        (_, field, encoded) -> {
-          if (field == wanted) {
-            merged[0] = merged[0].concat(afterTag(encoded).readBytes());
-          }
-        });
+    forEachField((_, field, encoded) -> {
+      if (field == wanted) {
+        merged[0] = merged[0].concat(afterTag(encoded).readBytes());
+      }
+    });
     return merged[0];
   }
 
@@ -209,12 +206,11 @@ record ProtobufNode(Descriptor type, ByteString bytes) implements Node {
   private ByteString replace(FieldDescriptor changed, ByteString replacement) throws IOException {
     ByteString.Output before = ByteString.newOutput();
     ByteString.Output after = ByteString.newOutput();
-    forEachField(
-        (number, _, encoded) -> {
-          if (number != changed.getNumber()) {
-            encoded.writeTo(number < changed.getNumber() ? before : after);
-          }
-        });
+    forEachField((number, _, encoded) -> {
+      if (number != changed.getNumber()) {
+        encoded.writeTo(number < changed.getNumber() ? before : after);
+      }
+    });
     return before.toByteString().concat(replacement).concat(after.toByteString());
   }
 

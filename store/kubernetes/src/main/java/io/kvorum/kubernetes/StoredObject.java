@@ -187,13 +187,12 @@ public final class StoredObject {
     if (!isReadable()) {
       return found;
     }
-    return read(
-        node -> {
-          node.select(
-              path,
-              it -> Optional.of(it).filter(type::isInstance).map(type::cast).ifPresent(found::add));
-          return found;
-        });
+    return read(node -> {
+      node.select(
+          path,
+          it -> Optional.of(it).filter(type::isInstance).map(type::cast).ifPresent(found::add));
+      return found;
+    });
   }
 
   /** The constructor has read the whole value, so a failure here is a bug. */
@@ -239,9 +238,8 @@ public final class StoredObject {
     if (!isReadable() || value.size() > TREE_BYTES_MAX || values > TREE_VALUES_MAX) {
       return Optional.empty();
     }
-    return read(
-        node ->
-            node instanceof JsonNode json ? Optional.of(json.tree()) : KubernetesFields.of(value));
+    return read(node ->
+        node instanceof JsonNode json ? Optional.of(json.tree()) : KubernetesFields.of(value));
   }
 
   public ByteString without(String path) {
@@ -259,11 +257,10 @@ public final class StoredObject {
   }
 
   private ByteString edit(Reader<ByteString> edit) {
-    return read(
-        node ->
-            node instanceof ProtobufNode
-                ? KubernetesValues.MAGIC.concat(envelope().withContent("raw", edit.read(node)))
-                : edit.read(node));
+    return read(node ->
+        node instanceof ProtobufNode
+            ? KubernetesValues.MAGIC.concat(envelope().withContent("raw", edit.read(node)))
+            : edit.read(node));
   }
 
   private static List<String> names(String path) {

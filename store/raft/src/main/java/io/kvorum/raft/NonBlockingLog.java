@@ -81,11 +81,10 @@ public final class NonBlockingLog implements LogView {
             ? current(read.outcome().get(), to, maxBytes)
             : List.of();
     if (current.isEmpty() && started.size() < READS_MAX && started.add(from)) {
-      reader.execute(
-          () -> {
-            finished.add(new Read(from, term, read(from, to, maxBytes)));
-            finishedRead.run();
-          });
+      reader.execute(() -> {
+        finished.add(new Read(from, term, read(from, to, maxBytes)));
+        finishedRead.run();
+      });
     }
     return current;
   }

@@ -52,14 +52,11 @@ final class ClusterQueries {
   String clusters(Caller caller) {
     List<Responses.Summary> visible =
         source.clusters().stream()
-            .filter(
-                cluster ->
-                    authorizer.may(caller, ConsolePermission.VIEW, ClusterSource.ref(cluster)))
-            .map(
-                cluster ->
-                    ClusterView.withFullQuotas(
-                        ClusterView.summary(cluster),
-                        sampler.fullQuotas(ClusterSource.ref(cluster))))
+            .filter(cluster ->
+                authorizer.may(caller, ConsolePermission.VIEW, ClusterSource.ref(cluster)))
+            .map(cluster ->
+                ClusterView.withFullQuotas(
+                    ClusterView.summary(cluster), sampler.fullQuotas(ClusterSource.ref(cluster))))
             .sorted(Responses.Summary.ORDER)
             .toList();
     return Json.text(new Responses.Clusters(visible));

@@ -69,11 +69,10 @@ final class ClusterView {
     return store.answers().stream()
         .filter(answer -> answer.leaderId() != 0)
         .max(Comparator.comparingLong(MemberAnswer::term))
-        .flatMap(
-            newest ->
-                store.answers().stream()
-                    .filter(answer -> answer.memberId() == newest.leaderId())
-                    .findFirst());
+        .flatMap(newest ->
+            store.answers().stream()
+                .filter(answer -> answer.memberId() == newest.leaderId())
+                .findFirst());
   }
 
   /** Returns a row of the cluster list, built from the status alone. */
@@ -136,9 +135,8 @@ final class ClusterView {
         status.members().stream().map(this::member).toList(),
         quorum.orElse(null),
         inputs.store().alarms().stream()
-            .map(
-                alarm ->
-                    new Responses.Alarm(alarm.kind().name(), Long.toHexString(alarm.memberId())))
+            .map(alarm ->
+                new Responses.Alarm(alarm.kind().name(), Long.toHexString(alarm.memberId())))
             .toList(),
         standby().orElse(null),
         activity(),
@@ -162,11 +160,10 @@ final class ClusterView {
   private static boolean refusesWrites(KvorumClusterStatus status) {
     return status.conditions().stream()
         .map(Condition::reason)
-        .anyMatch(
-            reason ->
-                reason.endsWith("Alarm") && !reason.equals("NoAlarm")
-                    || reason.equals(StorageState.QUOTA_EXCEEDED.reason())
-                    || reason.equals(StorageState.VOLUME_FULL.reason()));
+        .anyMatch(reason ->
+            reason.endsWith("Alarm") && !reason.equals("NoAlarm")
+                || reason.equals(StorageState.QUOTA_EXCEEDED.reason())
+                || reason.equals(StorageState.VOLUME_FULL.reason()));
   }
 
   private static boolean isTrue(Condition condition) {
@@ -351,15 +348,14 @@ final class ClusterView {
         .leader()
         .or(() -> Optional.ofNullable(status.standby()))
         .filter(standby -> standby.state().readOnly())
-        .map(
-            standby ->
-                new Responses.Standby(
-                    standbyState(standby.state()),
-                    standby.source(),
-                    standby.lagRevisions().toString(),
-                    standby.lagSeconds(),
-                    standby.verifiedRevision().toString(),
-                    standby.problem()));
+        .map(standby ->
+            new Responses.Standby(
+                standbyState(standby.state()),
+                standby.source(),
+                standby.lagRevisions().toString(),
+                standby.lagSeconds(),
+                standby.verifiedRevision().toString(),
+                standby.problem()));
   }
 
   private String standbyState(StandbyStatus.State state) {
@@ -390,10 +386,9 @@ final class ClusterView {
     }
     return progressing
         .filter(one -> !one.reason().equals(Api.word(Plan.Reason.STABLE)))
-        .map(
-            one ->
-                new Responses.Activity(
-                    humanize(one.reason()), message, emptyToNull(one.lastTransitionTime())))
+        .map(one ->
+            new Responses.Activity(
+                humanize(one.reason()), message, emptyToNull(one.lastTransitionTime())))
         .orElse(null);
   }
 

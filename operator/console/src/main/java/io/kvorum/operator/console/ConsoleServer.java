@@ -150,22 +150,19 @@ public final class ConsoleServer implements AutoCloseable {
   public void renew(KeyCertOptions files) {
     server
         .updateSSLOptions(new SSLOptions().setKeyCertOptions(files), true)
-        .onFailure(
-            e ->
-                LOG.log(
-                    Level.WARNING,
-                    "the console keeps its certificate, because the renewed one cannot be read:"
-                        + " {0}",
-                    e.getMessage()));
+        .onFailure(e ->
+            LOG.log(
+                Level.WARNING,
+                "the console keeps its certificate, because the renewed one cannot be read:"
+                    + " {0}",
+                e.getMessage()));
   }
 
   private Router router() {
     Router router = Router.router(vertx);
     router.route().handler(this::addHeadersAndCheckHost);
-    ERROR_MESSAGES.forEach(
-        (status, text) ->
-            router.errorHandler(
-                status, context -> RequestDispatcher.refuse(context, status, text)));
+    ERROR_MESSAGES.forEach((status, text) ->
+        router.errorHandler(status, context -> RequestDispatcher.refuse(context, status, text)));
     for (String path : Set.of("/", "/console")) {
       router.get(path).handler(context -> redirectToPages(context, path));
     }
@@ -239,14 +236,13 @@ public final class ConsoleServer implements AutoCloseable {
         router, CLUSTER + "/watch", (caller, request) -> store.watch(caller, request, dispatcher));
     store
         .posts()
-        .forEach(
-            (path, handler) ->
-                post(
-                    router,
-                    CLUSTER + "/" + path,
-                    VALUE_BODY_BYTES,
-                    HttpURLConnection.HTTP_OK,
-                    handler));
+        .forEach((path, handler) ->
+            post(
+                router,
+                CLUSTER + "/" + path,
+                VALUE_BODY_BYTES,
+                HttpURLConnection.HTTP_OK,
+                handler));
     post(
         router, CLUSTER + "/operations", BODY_BYTES, HttpURLConnection.HTTP_CREATED, this::operate);
     post(router, CLUSTER + "/backups", BODY_BYTES, HttpURLConnection.HTTP_CREATED, this::backUp);

@@ -86,16 +86,14 @@ final class FullQuotas {
 
   private static Map<Source, Map<String, Double>> parse(Map<String, String> metrics) {
     Map<Source, Map<String, Double>> values = new HashMap<>();
-    metrics.forEach(
-        (member, text) -> {
-          for (Matcher series :
-              text.lines().map(SERIES::matcher).filter(Matcher::matches).toList()) {
-            String prefix = series.group(2).replaceAll("\\\\(.)", "$1");
-            values
-                .computeIfAbsent(new Source(member, prefix), _ -> new HashMap<>())
-                .put(series.group(1), Double.parseDouble(series.group(3)));
-          }
-        });
+    metrics.forEach((member, text) -> {
+      for (Matcher series : text.lines().map(SERIES::matcher).filter(Matcher::matches).toList()) {
+        String prefix = series.group(2).replaceAll("\\\\(.)", "$1");
+        values
+            .computeIfAbsent(new Source(member, prefix), _ -> new HashMap<>())
+            .put(series.group(1), Double.parseDouble(series.group(3)));
+      }
+    });
     return values;
   }
 }

@@ -76,11 +76,10 @@ final class KeyReader {
    */
   KeyValue pair(ByteString key, long revision) {
     return first(at(key, revision))
-        .orElseThrow(
-            () ->
-                new ConsoleException(
-                    HttpURLConnection.HTTP_NOT_FOUND,
-                    "the key does not exist" + (revision == 0 ? "" : " at revision " + revision)));
+        .orElseThrow(() ->
+            new ConsoleException(
+                HttpURLConnection.HTTP_NOT_FOUND,
+                "the key does not exist" + (revision == 0 ? "" : " at revision " + revision)));
   }
 
   /** Reads all pairs below a prefix at a revision, and fails after a time of System.nanoTime. */

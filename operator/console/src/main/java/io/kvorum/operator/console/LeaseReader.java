@@ -55,11 +55,10 @@ final class LeaseReader {
 
   Lease lease(long id) {
     return find(id, KEYS_MAX)
-        .orElseThrow(
-            () ->
-                new ConsoleException(
-                    HttpURLConnection.HTTP_NOT_FOUND,
-                    "lease " + Long.toHexString(id) + " has expired, or never existed"));
+        .orElseThrow(() ->
+            new ConsoleException(
+                HttpURLConnection.HTTP_NOT_FOUND,
+                "lease " + Long.toHexString(id) + " has expired, or never existed"));
   }
 
   private Optional<Lease> find(long id, int keysMax) {

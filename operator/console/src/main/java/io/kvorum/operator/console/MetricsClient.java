@@ -80,22 +80,20 @@ final class MetricsClient implements AutoCloseable {
     Buffer body = Buffer.buffer();
     response
         .exceptionHandler(text::tryFail)
-        .handler(
-            chunk -> {
-              if (body.length() + chunk.length() <= RESPONSE_BYTES_MAX) {
-                body.appendBuffer(chunk);
-              } else if (text.tryFail("/metrics is larger than 4 MiB")) {
-                response.request().reset();
-              }
-            })
-        .endHandler(
-            end -> {
-              if (response.statusCode() == HttpURLConnection.HTTP_OK) {
-                text.tryComplete(body.toString());
-              } else {
-                text.tryFail("/metrics responded with status " + response.statusCode());
-              }
-            });
+        .handler(chunk -> {
+          if (body.length() + chunk.length() <= RESPONSE_BYTES_MAX) {
+            body.appendBuffer(chunk);
+          } else if (text.tryFail("/metrics is larger than 4 MiB")) {
+            response.request().reset();
+          }
+        })
+        .endHandler(end -> {
+          if (response.statusCode() == HttpURLConnection.HTTP_OK) {
+            text.tryComplete(body.toString());
+          } else {
+            text.tryFail("/metrics responded with status " + response.statusCode());
+          }
+        });
     return text.future();
   }
 

@@ -92,11 +92,10 @@ final class MetricsSampler implements AutoCloseable {
           sampled.remove(ref).close();
         }
       }
-      chosen.forEach(
-          (ref, cluster) -> {
-            Sampled target = sampled.computeIfAbsent(ref, absent -> new Sampled());
-            threads.execute(() -> sample(cluster, target));
-          });
+      chosen.forEach((ref, cluster) -> {
+        Sampled target = sampled.computeIfAbsent(ref, absent -> new Sampled());
+        threads.execute(() -> sample(cluster, target));
+      });
       checkOthers(threads);
     } catch (RuntimeException e) {
       // An exception would end the schedule.
@@ -113,12 +112,11 @@ final class MetricsSampler implements AutoCloseable {
     for (int i = 0; i < Math.min(OTHERS_PER_ROUND, others.size()); i++) {
       nextOther = (nextOther + 1) % others.size();
       KvorumCluster cluster = others.get(nextOther);
-      threads.execute(
-          () -> {
-            Sampled once = new Sampled();
-            sample(cluster, once);
-            once.close();
-          });
+      threads.execute(() -> {
+        Sampled once = new Sampled();
+        sample(cluster, once);
+        once.close();
+      });
     }
   }
 

@@ -61,10 +61,9 @@ final class RequestDispatcher implements AutoCloseable {
     }
     return authorizer
         .authenticate(request.token())
-        .orElseThrow(
-            () ->
-                new ConsoleException(
-                    HttpURLConnection.HTTP_UNAUTHORIZED, "this token is invalid or has expired"));
+        .orElseThrow(() ->
+            new ConsoleException(
+                HttpURLConnection.HTTP_UNAUTHORIZED, "this token is invalid or has expired"));
   }
 
   void respond(RoutingContext context, int status, Handler handler) {
@@ -123,17 +122,16 @@ final class RequestDispatcher implements AutoCloseable {
       return;
     }
     ApiRequest request = ApiRequest.of(context);
-    threads.execute(
-        () -> {
-          try {
-            prepareAndRelease(preparation, request).run();
-          } catch (ConsoleException e) {
-            refuse(context, e.status(), e.getMessage());
-          } catch (RuntimeException e) {
-            LOG.log(Level.WARNING, "the console failed to handle a request", e);
-            context.fail(HttpURLConnection.HTTP_INTERNAL_ERROR);
-          }
-        });
+    threads.execute(() -> {
+      try {
+        prepareAndRelease(preparation, request).run();
+      } catch (ConsoleException e) {
+        refuse(context, e.status(), e.getMessage());
+      } catch (RuntimeException e) {
+        LOG.log(Level.WARNING, "the console failed to handle a request", e);
+        context.fail(HttpURLConnection.HTTP_INTERNAL_ERROR);
+      }
+    });
   }
 
   private Runnable prepareAndRelease(Preparation preparation, ApiRequest request) {

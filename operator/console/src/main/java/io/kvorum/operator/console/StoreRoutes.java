@@ -104,9 +104,8 @@ final class StoreRoutes {
             caller,
             request,
             store ->
-                alone(
-                    () ->
-                        new StoreChanges(store, caller, request.cluster()).undo(request.json()))));
+                alone(() ->
+                    new StoreChanges(store, caller, request.cluster()).undo(request.json()))));
   }
 
   private Object alone(Supplier<Object> work) {

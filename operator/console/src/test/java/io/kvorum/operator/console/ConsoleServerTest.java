@@ -544,11 +544,10 @@ class ConsoleServerTest {
         ServerServiceDefinition.builder(LoadGrpc.SERVICE_NAME)
             .addMethod(
                 LoadGrpc.getTopMethod(),
-                ServerCalls.asyncUnaryCall(
-                    (_, answer) -> {
-                      answer.onNext(top.build());
-                      answer.onCompleted();
-                    }));
+                ServerCalls.asyncUnaryCall((_, answer) -> {
+                  answer.onNext(top.build());
+                  answer.onCompleted();
+                }));
     try (FakeMember member = new FakeMember(true, List.of(load.build()))) {
       source.members = List.of(member.endpoint());
       serve(false, false);

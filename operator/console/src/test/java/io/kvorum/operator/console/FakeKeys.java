@@ -47,16 +47,15 @@ final class FakeKeys extends KVGrpc.KVImplBase implements AutoCloseable {
         .filter(pair -> !request.getRangeEnd().isEmpty() || pair.getKey().equals(from))
         .filter(pair -> within(pair.getKey(), request.getRangeEnd()))
         .limit(request.getLimit() == 0 ? Long.MAX_VALUE : request.getLimit())
-        .forEach(
-            pair ->
-                found.addKvs(
-                    KeyValue.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(pair.getKey()))
-                        .setValue(request.getKeysOnly() ? ByteString.EMPTY : pair.getValue())
-                        .setVersion(1)
-                        .setLease(255)
-                        .setCreateRevision(9)
-                        .setModRevision(9)));
+        .forEach(pair ->
+            found.addKvs(
+                KeyValue.newBuilder()
+                    .setKey(ByteString.copyFromUtf8(pair.getKey()))
+                    .setValue(request.getKeysOnly() ? ByteString.EMPTY : pair.getValue())
+                    .setVersion(1)
+                    .setLease(255)
+                    .setCreateRevision(9)
+                    .setModRevision(9)));
     answer.onNext(found.build());
     answer.onCompleted();
   }

@@ -60,12 +60,11 @@ class KeyHistoryTest {
       TreeSet<Long> found = new TreeSet<>();
       written
           .headMap(until, true)
-          .forEach(
-              (revision, value) -> {
-                if (value.isEmpty() && revision >= compacted) {
-                  found.add(revision);
-                }
-              });
+          .forEach((revision, value) -> {
+            if (value.isEmpty() && revision >= compacted) {
+              found.add(revision);
+            }
+          });
       return new KeyDeletions(
           found.stream().map(at -> KeyValue.newBuilder().setModRevision(at).build()).toList(),
           compacted > 0,
@@ -75,9 +74,8 @@ class KeyHistoryTest {
 
   private static List<String> told(Responses.History history) {
     return history.items().stream()
-        .map(
-            item ->
-                item.revision() + (item.value() == null ? " deleted" : " " + item.value().text()))
+        .map(item ->
+            item.revision() + (item.value() == null ? " deleted" : " " + item.value().text()))
         .toList();
   }
 

@@ -158,10 +158,9 @@ public final class Planner {
     if (refusal.isPresent()) {
       String reason = Api.word(refusal.get().reason());
       if (refusedBefore
-          .filter(
-              reported ->
-                  reported.reason().equals(reason)
-                      && Objects.equals(reported.observedGeneration(), generation))
+          .filter(reported ->
+              reported.reason().equals(reason)
+                  && Objects.equals(reported.observedGeneration(), generation))
           .isEmpty()) {
         draft.event(EventReason.SPEC_REJECTED, "", refusal.get().message());
       }

@@ -58,11 +58,10 @@ public final class FieldChanges {
             .map(line -> line.split(":", 2)[0])
             .collect(Collectors.toSet());
     return all().stream()
-        .filter(
-            change ->
-                change.kind().equals(kind)
-                    && !change.immutable()
-                    && !rejected.contains(change.toString()))
+        .filter(change ->
+            change.kind().equals(kind)
+                && !change.immutable()
+                && !rejected.contains(change.toString()))
         .toList();
   }
 
@@ -71,27 +70,23 @@ public final class FieldChanges {
     JsonNode examples = parse(Files.readString(REJECTED.resolveSibling("examples.yaml")));
     List<FieldChange> changes = new ArrayList<>();
     schemas()
-        .forEach(
-            (kind, schema) -> {
-              List<Field> fields = fields("", schema);
-              pairs(examples, kind)
-                  .forEach(
-                      (name, pair) -> {
-                        JsonNode first = merge(examples.get(kind).get("base"), pair.getFirst());
-                        JsonNode second = merge(first, pair.getLast());
-                        for (Field field : fields) {
-                          edits(field, first, second)
-                              .forEach(
-                                  (verb, after) -> {
-                                    FieldChange change =
-                                        new FieldChange(
-                                            kind, name, field.path(), verb, first, after);
-                                    changes.add(change);
-                                    changes.add(change.reverse());
-                                  });
-                        }
+        .forEach((kind, schema) -> {
+          List<Field> fields = fields("", schema);
+          pairs(examples, kind)
+              .forEach((name, pair) -> {
+                JsonNode first = merge(examples.get(kind).get("base"), pair.getFirst());
+                JsonNode second = merge(first, pair.getLast());
+                for (Field field : fields) {
+                  edits(field, first, second)
+                      .forEach((verb, after) -> {
+                        FieldChange change =
+                            new FieldChange(kind, name, field.path(), verb, first, after);
+                        changes.add(change);
+                        changes.add(change.reverse());
                       });
-            });
+                }
+              });
+        });
     return changes;
   }
 
@@ -144,12 +139,11 @@ public final class FieldChanges {
           pairs.put(
               example.getKey() + "-" + destination.getKey(),
               Stream.of(0, 1)
-                  .map(
-                      i ->
-                          parse(
-                              pair.get(i)
-                                  .toString()
-                                  .replace(DESTINATION, destination.getValue().get(i).toString())))
+                  .map(i ->
+                      parse(
+                          pair.get(i)
+                              .toString()
+                              .replace(DESTINATION, destination.getValue().get(i).toString())))
                   .toList());
         }
       } else if (pair.isArray()) {

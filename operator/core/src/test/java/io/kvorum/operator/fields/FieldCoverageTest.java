@@ -21,11 +21,10 @@ class FieldCoverageTest {
   void everyFieldOfEveryCrdIsEdited() throws IOException {
     Set<String> missing = new TreeSet<>();
     FieldChanges.schemas()
-        .forEach(
-            (kind, schema) ->
-                FieldChanges.fields("", schema).stream()
-                    .filter(FieldChanges.Field::leaf)
-                    .forEach(field -> missing.add(kind + " " + field.path())));
+        .forEach((kind, schema) ->
+            FieldChanges.fields("", schema).stream()
+                .filter(FieldChanges.Field::leaf)
+                .forEach(field -> missing.add(kind + " " + field.path())));
     FieldChanges.all().forEach(change -> missing.remove(change.kind() + " " + change.field()));
     assertThat(missing)
         .as(

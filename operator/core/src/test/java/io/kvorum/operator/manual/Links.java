@@ -63,17 +63,13 @@ final class Links {
     HEADING
         .matcher(FENCED.matcher(text).replaceAll(""))
         .results()
-        .forEach(
-            heading -> {
-              String shown = heading.group(1).replaceAll("\\[([^]]*)]\\([^)]*\\)", "$1");
-              String name =
-                  shown
-                      .toLowerCase(Locale.ROOT)
-                      .replaceAll("[^\\p{L}\\p{N}_ -]", "")
-                      .replace(' ', '-');
-              int before = taken.merge(name, 1, Integer::sum) - 1;
-              names.add(before == 0 ? name : name + "-" + before);
-            });
+        .forEach(heading -> {
+          String shown = heading.group(1).replaceAll("\\[([^]]*)]\\([^)]*\\)", "$1");
+          String name =
+              shown.toLowerCase(Locale.ROOT).replaceAll("[^\\p{L}\\p{N}_ -]", "").replace(' ', '-');
+          int before = taken.merge(name, 1, Integer::sum) - 1;
+          names.add(before == 0 ? name : name + "-" + before);
+        });
     return names;
   }
 }

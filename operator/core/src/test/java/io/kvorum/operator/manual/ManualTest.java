@@ -152,21 +152,20 @@ class ManualTest {
     Set<String> names = new TreeSet<>();
     values
         .properties()
-        .forEach(
-            value -> {
-              boolean group =
-                  value.getValue().isObject()
-                      && !value.getValue().isEmpty()
-                      && !value.getKey().equals("resources");
-              if (group) {
-                value
-                    .getValue()
-                    .fieldNames()
-                    .forEachRemaining(name -> names.add(value.getKey() + "." + name));
-              } else {
-                names.add(value.getKey());
-              }
-            });
+        .forEach(value -> {
+          boolean group =
+              value.getValue().isObject()
+                  && !value.getValue().isEmpty()
+                  && !value.getKey().equals("resources");
+          if (group) {
+            value
+                .getValue()
+                .fieldNames()
+                .forEachRemaining(name -> names.add(value.getKey() + "." + name));
+          } else {
+            names.add(value.getKey());
+          }
+        });
     String table = Manual.page("README.md").split("\n## Helm chart values\n\n")[1].split("\n\n")[0];
     Set<String> explained = new TreeSet<>();
     table.lines().skip(2).forEach(row -> explained.addAll(Manual.code(row.split("\\|")[1])));
@@ -198,9 +197,8 @@ class ManualTest {
   private static List<String> words(Enum<?>[] constants) {
     return Arrays.stream(constants)
         .map(constant -> constant.name().toLowerCase(Locale.ROOT))
-        .map(
-            name ->
-                START.matcher(name).replaceAll(start -> start.group(1).toUpperCase(Locale.ROOT)))
+        .map(name ->
+            START.matcher(name).replaceAll(start -> start.group(1).toUpperCase(Locale.ROOT)))
         .toList();
   }
 }

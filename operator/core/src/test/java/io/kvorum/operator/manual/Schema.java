@@ -49,17 +49,16 @@ final class Schema {
     }
     object
         .properties()
-        .forEach(
-            field -> {
-              String name = path + "." + field.getKey();
-              JsonNode known = schema.path("properties").path(field.getKey());
-              JsonNode any = schema.path("additionalProperties");
-              if (known.isMissingNode() && any.isMissingNode()) {
-                faults.add(name + " is unknown");
-              } else {
-                value(known.isMissingNode() ? any : known, field.getValue(), name);
-              }
-            });
+        .forEach(field -> {
+          String name = path + "." + field.getKey();
+          JsonNode known = schema.path("properties").path(field.getKey());
+          JsonNode any = schema.path("additionalProperties");
+          if (known.isMissingNode() && any.isMissingNode()) {
+            faults.add(name + " is unknown");
+          } else {
+            value(known.isMissingNode() ? any : known, field.getValue(), name);
+          }
+        });
   }
 
   private static boolean typed(JsonNode schema, JsonNode value) {

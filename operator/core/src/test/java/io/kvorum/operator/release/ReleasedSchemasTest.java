@@ -45,13 +45,12 @@ class ReleasedSchemasTest {
         .filter(keyword -> !(path.matches("\\w+[.]status") && keyword.getKey().equals("default")))
         // A pattern does not apply to the numbers that the release accepted.
         .filter(keyword -> !(widened && keyword.getKey().equals("pattern")))
-        .filter(
-            keyword ->
-                narrows(
-                    keyword.getKey(),
-                    released.path(keyword.getKey()),
-                    keyword.getValue(),
-                    current.has("x-kubernetes-int-or-string")))
+        .filter(keyword ->
+            narrows(
+                keyword.getKey(),
+                released.path(keyword.getKey()),
+                keyword.getValue(),
+                current.has("x-kubernetes-int-or-string")))
         .forEach(keyword -> differences.add(path + " " + keyword));
     for (var field : released.path("properties").properties()) {
       compare(

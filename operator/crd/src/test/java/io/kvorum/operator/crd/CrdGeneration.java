@@ -165,10 +165,8 @@ final class CrdGeneration {
     if (schema.getEnum().stream().allMatch(value -> value.asText().matches("[A-Z_]+"))) {
       schema.setEnum(
           schema.getEnum().stream()
-              .map(
-                  value ->
-                      EnumNamingStrategies.UPPER_CAMEL_CASE.convertEnumToExternalName(
-                          value.asText()))
+              .map(value ->
+                  EnumNamingStrategies.UPPER_CAMEL_CASE.convertEnumToExternalName(value.asText()))
               .sorted()
               .<JsonNode>map(TextNode::valueOf)
               .toList());
@@ -230,14 +228,13 @@ final class CrdGeneration {
   /** Marks the lists that are merged by a key. */
   private static void merged(JSONSchemaProps status) {
     Map.of("conditions", "type", "members", "name")
-        .forEach(
-            (list, key) -> {
-              JSONSchemaProps items = status.getProperties().get(list);
-              if (items != null) {
-                items.setXKubernetesListType("map");
-                items.setXKubernetesListMapKeys(List.of(key));
-              }
-            });
+        .forEach((list, key) -> {
+          JSONSchemaProps items = status.getProperties().get(list);
+          if (items != null) {
+            items.setXKubernetesListType("map");
+            items.setXKubernetesListMapKeys(List.of(key));
+          }
+        });
   }
 
   private static Object whole(Object value) {

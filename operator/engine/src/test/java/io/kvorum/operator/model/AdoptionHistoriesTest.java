@@ -112,13 +112,12 @@ class AdoptionHistoriesTest {
       boolean withMembers = random.nextBoolean();
       for (String name : saved.claims().keySet()) {
         boolean withPod = random.nextBoolean();
-        arrivals.add(
-            () -> {
-              restoreClaim(world, saved, name);
-              if (withPod) {
-                world.pods.putIfAbsent(name, saved.pods().get(name));
-              }
-            });
+        arrivals.add(() -> {
+          restoreClaim(world, saved, name);
+          if (withPod) {
+            world.pods.putIfAbsent(name, saved.pods().get(name));
+          }
+        });
         if (withMembers) {
           arrivals.add(() -> world.members.putIfAbsent(name, saved.members().get(name)));
         }

@@ -50,14 +50,11 @@ class DeletedVolumesTest {
 
   /** Waits for the goal, while a client can write and the cluster keeps this many voters. */
   private void awaitServing(int voters, BooleanSupplier reached) {
-    await(
-        () -> {
-          assertThat(world.store.upVoters())
-              .as(() -> history.tail(40))
-              .isGreaterThanOrEqualTo(voters);
-          assertThat(world.pods.values()).anyMatch(pod -> pod.serves && pod.goneIn < 0);
-          return reached.getAsBoolean();
-        });
+    await(() -> {
+      assertThat(world.store.upVoters()).as(() -> history.tail(40)).isGreaterThanOrEqualTo(voters);
+      assertThat(world.pods.values()).anyMatch(pod -> pod.serves && pod.goneIn < 0);
+      return reached.getAsBoolean();
+    });
   }
 
   private String condition(String type) {

@@ -136,9 +136,8 @@ class HealingHistoriesTest {
     private void pass() {
       history.pass(1);
       deadlines.keySet().retainAll(world.store.list.keySet());
-      deadlines.forEach(
-          (name, deadline) ->
-              assertThat(world.now).as("the time by which %s has left", name).isBefore(deadline));
+      deadlines.forEach((name, deadline) ->
+          assertThat(world.now).as("the time by which %s has left", name).isBefore(deadline));
     }
 
     private void request() {
@@ -190,9 +189,8 @@ class HealingHistoriesTest {
     private boolean leavesQuorum(List<String> hit) {
       long working =
           world.store.list.values().stream()
-              .filter(
-                  entry ->
-                      !entry.learner && world.store.up(entry.name()) && !hit.contains(entry.name()))
+              .filter(entry ->
+                  !entry.learner && world.store.up(entry.name()) && !hit.contains(entry.name()))
               .count();
       return working > world.store.voters() / 2;
     }
@@ -202,9 +200,8 @@ class HealingHistoriesTest {
       ModelWorld.Pod pod = world.pods.get(name);
       return pod.goneIn >= 0
           || world.store.list.values().stream()
-              .filter(
-                  other ->
-                      !other.learner && !other.name().equals(name) && world.store.up(other.name()))
+              .filter(other ->
+                  !other.learner && !other.name().equals(name) && world.store.up(other.name()))
               .noneMatch(other -> world.pods.get(other.name()).hash.equals(pod.hash));
     }
   }

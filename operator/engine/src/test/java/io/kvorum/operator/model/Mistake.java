@@ -115,11 +115,10 @@ enum Mistake {
     String name = run.draw(candidates);
     run.history.note("the Secret is " + name);
     run.secrets().remove(name);
-    return made(
-        () ->
-            name.endsWith("-ca")
-                ? run.reported("CertificatesValid", "RotationInProgress")
-                : run.secrets().containsKey(name) || !run.world.members.containsKey(member));
+    return made(() ->
+        name.endsWith("-ca")
+            ? run.reported("CertificatesValid", "RotationInProgress")
+            : run.secrets().containsKey(name) || !run.world.members.containsKey(member));
   }
 
   /** The Event for these comes from the Kubernetes runtime, which the simulation replaces. */

@@ -163,10 +163,8 @@ final class ModelBackupOperator {
     due.compute(name, (_, _) -> idle ? null : trueTime().plus(plan.requeueAfter()));
     write(backup, plan.status());
     StoredStatus.update(backup, plan.status())
-        .ifPresent(
-            text ->
-                annotate(
-                    backup, Map.of(BackupKeys.STORED_STATUS.name(), StoredStatus.digest(text))));
+        .ifPresent(text ->
+            annotate(backup, Map.of(BackupKeys.STORED_STATUS.name(), StoredStatus.digest(text))));
     plan.action().ifPresent(action -> execute(action, seen));
   }
 

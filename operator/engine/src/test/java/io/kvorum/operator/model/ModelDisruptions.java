@@ -69,13 +69,12 @@ final class ModelDisruptions {
   /** Does what a reconcile does before it plans. */
   void applyBase(Observation seen) {
     labelledVoters.clear();
-    world.members.forEach(
-        (name, member) -> {
-          Role role = member.getStatus() == null ? null : member.getStatus().role();
-          if (role == Role.VOTER || role == Role.LEADER) {
-            labelledVoters.add(name);
-          }
-        });
+    world.members.forEach((name, member) -> {
+      Role role = member.getStatus() == null ? null : member.getStatus().role();
+      if (role == Role.VOTER || role == Role.LEADER) {
+        labelledVoters.add(name);
+      }
+    });
     int voters = Budget.voters(world.members.values());
     budget =
         VolumeHealth.tooFewCopies(new Situation(seen))
@@ -89,20 +88,18 @@ final class ModelDisruptions {
 
   /** Running members keep their connections and their files, so only a start has to wait. */
   void tick() {
-    world.pods.forEach(
-        (name, pod) -> {
-          boolean drained = draining.contains(pod.node);
-          // A pod whose local volume is on the cordoned node stays pending.
-          boolean pending = drained && evicted.contains(name) && pod.notReadyFor > 0;
-          if (pod.notReadyFor > 0
-              && (pending || peerServiceMissing || name.equals(configMapMissing))) {
-            pod.notReadyFor++;
-          }
-          if (drained && !pending && pod.goneIn < 0 && budgetAllows(name)) {
-            pod.goneIn = 2;
-            evicted.add(name);
-          }
-        });
+    world.pods.forEach((name, pod) -> {
+      boolean drained = draining.contains(pod.node);
+      // A pod whose local volume is on the cordoned node stays pending.
+      boolean pending = drained && evicted.contains(name) && pod.notReadyFor > 0;
+      if (pod.notReadyFor > 0 && (pending || peerServiceMissing || name.equals(configMapMissing))) {
+        pod.notReadyFor++;
+      }
+      if (drained && !pending && pod.goneIn < 0 && budgetAllows(name)) {
+        pod.goneIn = 2;
+        evicted.add(name);
+      }
+    });
   }
 
   private boolean budgetAllows(String member) {

@@ -46,12 +46,11 @@ final class ModelScheduler {
     }
     return new Placement(
         world.nodes.values().stream()
-            .map(
-                node ->
-                    new Placement.Node(
-                        node.name(),
-                        node.zone().isEmpty() ? Map.of() : Map.of(Spread.ZONE, node.zone()),
-                        Optional.ofNullable(usableSince.get(node.name()))))
+            .map(node ->
+                new Placement.Node(
+                    node.name(),
+                    node.zone().isEmpty() ? Map.of() : Map.of(Spread.ZONE, node.zone()),
+                    Optional.ofNullable(usableSince.get(node.name()))))
             .toList(),
         reachable,
         onlyOlderPods,
@@ -76,9 +75,8 @@ final class ModelScheduler {
             .filter(node -> !required || wanted.contains(node))
             .min(
                 Comparator.comparing((String node) -> !wanted.contains(node))
-                    .thenComparingLong(
-                        node ->
-                            world.pods.values().stream().filter(p -> p.node.equals(node)).count()));
+                    .thenComparingLong(node ->
+                        world.pods.values().stream().filter(p -> p.node.equals(node)).count()));
     chosen.ifPresent(node -> lastNodes.put(member, node));
     return chosen.orElse("");
   }

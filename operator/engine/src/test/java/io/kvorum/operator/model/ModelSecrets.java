@@ -137,10 +137,9 @@ final class ModelSecrets implements SecretStore {
     Predicate<HasMetadata> orphaned =
         object ->
             object.getMetadata().getOwnerReferences().stream()
-                .anyMatch(
-                    owner ->
-                        owner.getKind().equals("KvorumMember")
-                            && !world.members.containsKey(owner.getName()));
+                .anyMatch(owner ->
+                    owner.getKind().equals("KvorumMember")
+                        && !world.members.containsKey(owner.getName()));
     secrets.values().removeIf(orphaned);
     orders.values().removeIf(orphaned);
     orders.values().stream().filter(_ -> world.random.nextInt(3) > 0).forEach(this::fulfill);
@@ -181,10 +180,9 @@ final class ModelSecrets implements SecretStore {
     Map<String, Secret> found = new HashMap<>(secrets);
     found
         .values()
-        .removeIf(
-            secret ->
-                !named.contains(secret.getMetadata().getName())
-                    && !secret.getMetadata().getLabels().containsKey(ClusterKeys.CLUSTER.name()));
+        .removeIf(secret ->
+            !named.contains(secret.getMetadata().getName())
+                && !secret.getMetadata().getLabels().containsKey(ClusterKeys.CLUSTER.name()));
     return found;
   }
 

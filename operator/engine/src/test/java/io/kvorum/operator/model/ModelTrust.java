@@ -107,10 +107,8 @@ final class ModelTrust {
 
   /** Makes the pods mount a user's Secret, as those of an operator before 0.4.0 do. */
   void mountDirectly(String secret) {
-    members.replaceAll(
-        (_, member) ->
-            new Member(
-                member.uid, member.demandsCertificates, new Mount(secret), new Mount(secret)));
+    members.replaceAll((_, member) ->
+        new Member(member.uid, member.demandsCertificates, new Mount(secret), new Mount(secret)));
   }
 
   boolean hasFiles(String member) {
@@ -122,10 +120,9 @@ final class ModelTrust {
     Map<Plane, String> direct = new HashMap<>();
     members.values().stream()
         .filter(member -> member.client.secret.equals(member.peer.secret))
-        .forEach(
-            member ->
-                direct.putAll(
-                    Map.of(Plane.CLIENT, member.client.secret, Plane.PEER, member.peer.secret)));
+        .forEach(member ->
+            direct.putAll(
+                Map.of(Plane.CLIENT, member.client.secret, Plane.PEER, member.peer.secret)));
     keeper.read(world.cluster, direct);
     // If its own Secret was deleted, the operator has no certificate until it has written a new
     // one.
@@ -162,22 +159,19 @@ final class ModelTrust {
   void tick() {
     api.tick();
     members.keySet().removeIf(name -> !world.pods.containsKey(name) || !hasFiles(name));
-    world.pods.forEach(
-        (name, pod) -> {
-          Mount client = new Mount(Names.certificate(name, Plane.CLIENT));
-          Mount peer = new Mount(Names.certificate(name, Plane.PEER));
-          if (client.files != null && peer.files != null) {
-            members.putIfAbsent(name, new Member(pod.uid, pod.demandsCertificates, client, peer));
-          }
-        });
+    world.pods.forEach((name, pod) -> {
+      Mount client = new Mount(Names.certificate(name, Plane.CLIENT));
+      Mount peer = new Mount(Names.certificate(name, Plane.PEER));
+      if (client.files != null && peer.files != null) {
+        members.putIfAbsent(name, new Member(pod.uid, pod.demandsCertificates, client, peer));
+      }
+    });
     members.values().forEach(member -> List.of(member.client, member.peer).forEach(Mount::sync));
     clients.values().forEach(Mount::sync);
     clients.forEach((name, client) -> checkClient(name, client.files));
-    members.forEach(
-        (name, member) ->
-            members.forEach(
-                (other, peer) ->
-                    accepts(name, member.peer.files, "its peer " + other, peer.peer.files)));
+    members.forEach((name, member) ->
+        members.forEach((other, peer) ->
+            accepts(name, member.peer.files, "its peer " + other, peer.peer.files)));
   }
 
   private void checkOperator() {
@@ -188,18 +182,15 @@ final class ModelTrust {
   }
 
   private void checkClient(String client, TlsFiles files) {
-    members.forEach(
-        (name, member) -> {
-          accepts(client, files, name, member.client.files);
-          if (member.demandsCertificates && !client.equals(Names.trust("c"))) {
-            accepts(name, member.client.files, client, files);
-            assertThat(
-                    forClients.computeIfAbsent(
-                        files.certificate, ServerCertificates::allowsClients))
-                .as("%s accepts the key usage of %s at %s", name, client, world.now)
-                .isTrue();
-          }
-        });
+    members.forEach((name, member) -> {
+      accepts(client, files, name, member.client.files);
+      if (member.demandsCertificates && !client.equals(Names.trust("c"))) {
+        accepts(name, member.client.files, client, files);
+        assertThat(forClients.computeIfAbsent(files.certificate, ServerCertificates::allowsClients))
+            .as("%s accepts the key usage of %s at %s", name, client, world.now)
+            .isTrue();
+      }
+    });
   }
 
   private void accepts(String verifier, TlsFiles own, String presenter, TlsFiles presented) {
@@ -227,10 +218,8 @@ final class ModelTrust {
   /** Whether all members present a certificate of this CA. */
   boolean present(Plane plane, String ca) {
     return members.values().stream()
-        .allMatch(
-            member ->
-                signedBy(
-                    (plane == Plane.CLIENT ? member.client : member.peer).files.certificate, ca));
+        .allMatch(member ->
+            signedBy((plane == Plane.CLIENT ? member.client : member.peer).files.certificate, ca));
   }
 
   /** Returns what the member reports in Describe. */
@@ -246,9 +235,8 @@ final class ModelTrust {
             member.peer.files.certificate,
             "PEER_CA:",
             member.peer.files.cas)
-        .forEach(
-            (role, pem) ->
-                Bundle.parse(pem).fingerprints().forEach(one -> reported.add(role + one)));
+        .forEach((role, pem) ->
+            Bundle.parse(pem).fingerprints().forEach(one -> reported.add(role + one)));
     return reported;
   }
 }

@@ -222,11 +222,10 @@ final class OperatorYearTest {
         .isBeforeOrEqualTo(world.now);
     assertThat(world.backups.values())
         .as("today's run")
-        .anyMatch(
-            one ->
-                one.getMetadata().getName().startsWith("nightly")
-                    && Instant.parse(one.getMetadata().getCreationTimestamp()).getEpochSecond()
-                        > yesterday);
+        .anyMatch(one ->
+            one.getMetadata().getName().startsWith("nightly")
+                && Instant.parse(one.getMetadata().getCreationTimestamp()).getEpochSecond()
+                    > yesterday);
 
     Condition health = cluster.condition("BackupHealthy");
     assertThat(health.status()).as(health.message()).isEqualTo(Condition.Status.TRUE);

@@ -65,10 +65,8 @@ class RestoreInPlaceTest {
         .isTrue();
     assertThat(restore().phase()).isEqualTo(phase);
     assertThat(restore().message()).contains(message);
-    await(
-        () ->
-            !world.members.containsKey(RESTORED)
-                && world.cluster.getStatus().currentAction() == null);
+    await(() ->
+        !world.members.containsKey(RESTORED) && world.cluster.getStatus().currentAction() == null);
     assertThat(world.pods).isEqualTo(oldPods);
     assertThat(world.pods.values()).allMatch(pod -> pod.goneIn < 0);
     assertThat(world.claims).containsOnlyKeys(oldPods.keySet());
@@ -234,11 +232,10 @@ class RestoreInPlaceTest {
   @Test
   void itsStatusNamesEachStepAndWhatItWaitsFor() {
     Map<String, String> shown = new LinkedHashMap<>();
-    await(
-        () -> {
-          shown.put(restore().step(), restore().message());
-          return restore().phase().isFinal();
-        });
+    await(() -> {
+      shown.put(restore().step(), restore().message());
+      return restore().phase().isFinal();
+    });
     assertThat(shown.keySet())
         .containsExactly("Create", "Fill", "Backup", "Stop", "Start", "Discard", "Grow", "");
     assertThat(shown.get("Backup")).contains("KvorumBackup c-before-restore-");

@@ -148,11 +148,10 @@ class RevisionHistoriesTest {
     assertThat(world.pods.get(trial).uid).isEqualTo(pod);
     assertThat(condition("RevisionProven").reason()).isEqualTo("TrialFailed");
     assertThat(List.of(condition("RevisionProven"), condition("Ready"), condition("Progressing")))
-        .allSatisfy(
-            one ->
-                assertThat(one.message())
-                    .contains("ImagePullBackOff", "revert")
-                    .doesNotContain("force the", "force it"));
+        .allSatisfy(one ->
+            assertThat(one.message())
+                .contains("ImagePullBackOff", "revert")
+                .doesNotContain("force the", "force it"));
     assertThat(events("TrialFailed")).isOne();
     assertThat(events("RolloutCompleted")).isZero();
     revert.run();
@@ -204,11 +203,10 @@ class RevisionHistoriesTest {
   void thePhaseNamesNeitherAReplacementScalingNorRunningMembersHibernated() {
     start(SEED, 3);
     world.deleteClaim("c-1");
-    await(
-        () -> {
-          assertThat(world.cluster.known().phase()).isNotEqualTo(Phase.SCALING);
-          return !world.members.containsKey("c-1");
-        });
+    await(() -> {
+      assertThat(world.cluster.known().phase()).isNotEqualTo(Phase.SCALING);
+      return !world.members.containsKey("c-1");
+    });
     history.spec("hibernated", true);
     await(() -> world.cluster.known().phase() == Phase.HIBERNATED);
     assertThat(world.pods).isEmpty();

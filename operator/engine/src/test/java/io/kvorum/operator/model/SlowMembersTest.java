@@ -78,10 +78,9 @@ class SlowMembersTest {
   @Test
   void aRestartOfAllMembersOutlastsASlowOne() {
     KvorumOperation restart = history.operation(Map.of("restart", Map.of("reason", "wish")));
-    await(
-        () ->
-            world.cluster.getStatus().currentAction() != null
-                && world.cluster.getStatus().currentAction().step().equals("Start"));
+    await(() ->
+        world.cluster.getStatus().currentAction() != null
+            && world.cluster.getStatus().currentAction().step().equals("Start"));
     keepsItsPodForTwoHours(world.cluster.getStatus().currentAction().member(), "Starting");
     assertThat(restart.getStatus().phase()).isEqualTo(Phase.SUCCEEDED);
   }

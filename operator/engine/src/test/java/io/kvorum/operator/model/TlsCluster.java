@@ -107,12 +107,10 @@ final class TlsCluster {
    * Runs until the members use the source in the spec, and then checks that its CA is the only one.
    */
   void settle() {
-    until(
-        () ->
-            history.settled()
-                && condition("CertificatesValid").reason().equals("Valid")
-                && Stream.of(Plane.values())
-                    .allMatch(plane -> trust.present(plane, sourceCa(plane))));
+    until(() ->
+        history.settled()
+            && condition("CertificatesValid").reason().equals("Valid")
+            && Stream.of(Plane.values()).allMatch(plane -> trust.present(plane, sourceCa(plane))));
     for (String member : world.members.keySet()) {
       assertThat(
               Secrets.value(

@@ -100,12 +100,11 @@ class TrustHistoriesTest {
     TlsCluster cluster = new TlsCluster(SEED, before).withUser();
     List<String> pods = cluster.pods();
     cluster.change(after);
-    cluster.until(
-        () ->
-            cluster.phase() == Phase.REISSUE_LEAVES
-                || !cluster.pods().equals(pods)
-                || (cluster.history.settled()
-                    && cluster.condition("CertificatesValid").reason().equals("Valid")));
+    cluster.until(() ->
+        cluster.phase() == Phase.REISSUE_LEAVES
+            || !cluster.pods().equals(pods)
+            || (cluster.history.settled()
+                && cluster.condition("CertificatesValid").reason().equals("Valid")));
     cluster.change(before);
     cluster.passes(3);
     cluster.change(after);
@@ -281,22 +280,15 @@ class TrustHistoriesTest {
                         "a", "b", new Leaf("x", List.of("c-client.ns.svc"), List.of()), Map.of()),
             "does not exist", () -> api.secrets.remove("a"));
     new TreeMap<>(mistakes)
-        .forEach(
-            (message, mistake) -> {
-              mistake.run();
-              cluster.until(
-                  () -> cluster.condition("CertificatesValid").message().contains(message));
-              assertThat(cluster.condition("CertificatesValid").reason())
-                  .isEqualTo("SourceUnusable");
-              assertThat(api.published).isEqualTo(old);
-            });
+        .forEach((message, mistake) -> {
+          mistake.run();
+          cluster.until(() -> cluster.condition("CertificatesValid").message().contains(message));
+          assertThat(cluster.condition("CertificatesValid").reason()).isEqualTo("SourceUnusable");
+          assertThat(api.published).isEqualTo(old);
+        });
     api.sign("a", "a", new Leaf("x", List.of("*.c-peer.ns.svc"), List.of()), Map.of());
-    cluster.until(
-        () ->
-            cluster
-                .condition("CertificatesValid")
-                .message()
-                .contains("do not cover c-client.ns.svc"));
+    cluster.until(() ->
+        cluster.condition("CertificatesValid").message().contains("do not cover c-client.ns.svc"));
     api.give("a", "b");
     cluster.settle();
   }
@@ -373,12 +365,8 @@ class TrustHistoriesTest {
     cluster.trust.servesUser = false;
     cluster.api.secrets.get(ModelSecrets.USER).getData().put(Secrets.USERNAME, "dXNlcg==");
     cluster.change(both(SECRET, OPTIONAL));
-    cluster.until(
-        () ->
-            cluster
-                .condition("Progressing")
-                .message()
-                .contains("authenticates with its certificate"));
+    cluster.until(() ->
+        cluster.condition("Progressing").message().contains("authenticates with its certificate"));
     assertThat(cluster.pods()).isEqualTo(demanding);
     cluster.trust.servesUser = true;
     cluster.settle();
@@ -389,17 +377,16 @@ class TrustHistoriesTest {
   void aChangeCanCoincideWithTheUpgradeOfTheOperator(String from) {
     TlsCluster cluster = new TlsCluster(SEED, both(from, REQUIRED));
     Map<String, Secret> secrets = cluster.api.secrets;
-    cluster.api.orders.forEach(
-        (name, order) -> {
-          order.<Map<String, Object>>get("spec").put("secretName", name);
-          secrets.put(
-              name,
-              new SecretBuilder(secrets.remove(Names.issued(name)))
-                  .editMetadata()
-                  .withName(name)
-                  .endMetadata()
-                  .build());
-        });
+    cluster.api.orders.forEach((name, order) -> {
+      order.<Map<String, Object>>get("spec").put("secretName", name);
+      secrets.put(
+          name,
+          new SecretBuilder(secrets.remove(Names.issued(name)))
+              .editMetadata()
+              .withName(name)
+              .endMetadata()
+              .build());
+    });
     secrets
         .keySet()
         .removeIf(

@@ -111,11 +111,10 @@ record BackupReader(Objects objects, KvorumCluster cluster, PrintWriter err) {
         named
             .map(Source::of)
             .or(matching::findFirst)
-            .orElseThrow(
-                () ->
-                    new PluginException(
-                        "the cluster has no such destination; give --from-backup a name from"
-                            + " kubectl get kvb"));
+            .orElseThrow(() ->
+                new PluginException(
+                    "the cluster has no such destination; give --from-backup a name from"
+                        + " kubectl get kvb"));
     sources.remove(source);
     if (named.isEmpty() && !sources.isEmpty()) {
       err.println(
@@ -132,9 +131,8 @@ record BackupReader(Objects objects, KvorumCluster cluster, PrintWriter err) {
     String job = name + "-undo-" + UUID.randomUUID().toString().substring(0, 8);
     UndoJob undo = UndoJob.of(job, cluster, members.getFirst().getSpec(), source.storage(), bytes);
     List<String> added = new ArrayList<>(undo.options());
-    members.forEach(
-        pod ->
-            added.add("--endpoints=" + PodConfig.clientUrl(cluster, pod.getMetadata().getName())));
+    members.forEach(pod ->
+        added.add("--endpoints=" + PodConfig.clientUrl(cluster, pod.getMetadata().getName())));
     if (!arguments.has("--cluster")) {
       added.add("--cluster=" + source.clusterId());
     }

@@ -128,19 +128,17 @@ final class Redactor {
     ObjectNode copy = object.objectNode();
     object
         .properties()
-        .forEach(
-            property -> {
-              String name = property.getKey();
-              boolean freeText =
-                  (kind.endsWith("annotations") && !isKnownAnnotation(name))
-                      || ((kind.endsWith("env") || kind.equals("httpheaders"))
-                          && name.equals("value"));
-              if (freeText) {
-                copy.put(name, REDACTED);
-              } else if (!name.equals("managedFields")) {
-                copy.set(name, copy(name, property.getValue(), ours));
-              }
-            });
+        .forEach(property -> {
+          String name = property.getKey();
+          boolean freeText =
+              (kind.endsWith("annotations") && !isKnownAnnotation(name))
+                  || ((kind.endsWith("env") || kind.equals("httpheaders")) && name.equals("value"));
+          if (freeText) {
+            copy.put(name, REDACTED);
+          } else if (!name.equals("managedFields")) {
+            copy.set(name, copy(name, property.getValue(), ours));
+          }
+        });
     return copy;
   }
 

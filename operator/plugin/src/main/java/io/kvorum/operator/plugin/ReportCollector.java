@@ -197,12 +197,11 @@ final class ReportCollector {
       }
     }
     // The images on a node tell what else runs there, and nothing about this cluster.
-    nodes.forEach(
-        node -> {
-          if (node.path("status") instanceof ObjectNode status) {
-            status.remove("images");
-          }
-        });
+    nodes.forEach(node -> {
+      if (node.path("status") instanceof ObjectNode status) {
+        status.remove("images");
+      }
+    });
     return nodes;
   }
 
@@ -252,16 +251,12 @@ final class ReportCollector {
 
   private void events(String file, String namespace, Predicate<String> about) {
     attempt(file, () -> api.list(KubernetesApi.path(CORE, namespace, "events"), ""))
-        .map(
-            all ->
-                all.stream()
-                    .filter(one -> about.test(one.at("/involvedObject/name").asText()))
-                    .toList())
-        .map(
-            found ->
-                newest(file, found, EVENTS_MAX).stream()
-                    .map(this::line)
-                    .collect(Collectors.joining()))
+        .map(all ->
+            all.stream()
+                .filter(one -> about.test(one.at("/involvedObject/name").asText()))
+                .toList())
+        .map(found ->
+            newest(file, found, EVENTS_MAX).stream().map(this::line).collect(Collectors.joining()))
         .ifPresent(text -> archive.add(file, text));
   }
 

@@ -12,10 +12,9 @@ import picocli.CommandLine;
 class ClientCommandTest {
   private final CommandLine line =
       Plugin.commandLine(
-          new Plugin(
-              () -> {
-                throw new AssertionError("the command has connected");
-              }));
+          new Plugin(() -> {
+            throw new AssertionError("the command has connected");
+          }));
 
   @ParameterizedTest
   @CsvSource({

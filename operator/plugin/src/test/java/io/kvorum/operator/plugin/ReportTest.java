@@ -140,10 +140,9 @@ class ReportTest {
     api.items(
         "kvorumbackups",
         IntStream.rangeClosed(0, ReportCollector.OBJECTS_MAX)
-            .mapToObj(
-                i ->
-                    "{metadata: {name: b%dx, creationTimestamp: '%s'}, spec: {clusterRef: kv}}"
-                        .formatted(i, Instant.ofEpochSecond(i)))
+            .mapToObj(i ->
+                "{metadata: {name: b%dx, creationTimestamp: '%s'}, spec: {clusterRef: kv}}"
+                    .formatted(i, Instant.ofEpochSecond(i)))
             .toArray(String[]::new));
     Map<String, String> files = report();
 
@@ -167,10 +166,9 @@ class ReportTest {
 
   @Test
   void neitherAWrongNameNorAnExistingFileLeadsToAReport() throws IOException {
-    assertThatThrownBy(
-            () ->
-                new ReportCommand()
-                    .run(api, "typo", Instant.EPOCH, new PrintWriter(err), new PrintWriter(err)))
+    assertThatThrownBy(() ->
+            new ReportCommand()
+                .run(api, "typo", Instant.EPOCH, new PrintWriter(err), new PrintWriter(err)))
         .hasMessage("there is no cluster typo in the namespace db");
     Path file = Files.writeString(folder.resolve("report.zip"), "mine");
 

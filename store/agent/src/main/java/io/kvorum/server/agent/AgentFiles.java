@@ -152,11 +152,10 @@ final class AgentFiles implements AutoCloseable {
 
   private static ByteString digest(Stream<ByteString> parts) {
     MessageDigest digest = Digests.sha256();
-    parts.forEachOrdered(
-        part -> {
-          digest.update(ByteBuffer.allocate(Integer.BYTES).putInt(part.size()).array());
-          digest.update(part.toByteArray());
-        });
+    parts.forEachOrdered(part -> {
+      digest.update(ByteBuffer.allocate(Integer.BYTES).putInt(part.size()).array());
+      digest.update(part.toByteArray());
+    });
     return ByteString.copyFrom(digest.digest());
   }
 

@@ -52,11 +52,10 @@ record PrometheusTargets(Supplier<Channel> cluster, String prefix, Executor work
     } else {
       Deadline deadline = Deadline.after(TIMEOUT_SECONDS, TimeUnit.SECONDS);
       try {
-        worker.execute(
-            () -> {
-              HttpResponse response = list(services, deadline);
-              responder.respond(responder.reserve(response.body().length) ? response : BUSY);
-            });
+        worker.execute(() -> {
+          HttpResponse response = list(services, deadline);
+          responder.respond(responder.reserve(response.body().length) ? response : BUSY);
+        });
       } catch (RejectedExecutionException full) {
         responder.respond(BUSY);
       }

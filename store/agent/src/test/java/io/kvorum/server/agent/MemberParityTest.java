@@ -74,9 +74,8 @@ class MemberParityTest {
 
   private static List<String> paths(Object owner, String routes) {
     return Stream.of(".exact", ".prefixes")
-        .map(
-            table ->
-                (Map<?, ?>) FieldSupport.EXTRACTION.fieldValue(routes + table, Map.class, owner))
+        .map(table ->
+            (Map<?, ?>) FieldSupport.EXTRACTION.fieldValue(routes + table, Map.class, owner))
         .flatMap(table -> table.keySet().stream().map(Object::toString))
         .toList();
   }

@@ -113,12 +113,9 @@ class RegistrationOptionsTest {
   @ParameterizedTest
   @ValueSource(strings = {"secret", ": secret", "A B: secret", "A: secret\r\nB: c"})
   void aMalformedHeaderIsRefusedWithoutBeingQuoted(String header) {
-    assertThatThrownBy(
-            () ->
-                settings(
-                    "--readiness=http://:80",
-                    "--readiness-header=A:",
-                    "--readiness-header=" + header))
+    assertThatThrownBy(() ->
+            settings(
+                "--readiness=http://:80", "--readiness-header=A:", "--readiness-header=" + header))
         .hasMessage("--readiness-header number 2 must be NAME: VALUE, without control characters");
   }
 

@@ -158,11 +158,10 @@ final class ClusterEntryStore implements EntryStore {
   private static CompletableFuture<Boolean> succeedsUnless(
       Status.Code code, CompletableFuture<?> call) {
     return call.thenApply(response -> true)
-        .exceptionallyCompose(
-            failure ->
-                Status.fromThrowable(failure).getCode() == code
-                    ? CompletableFuture.completedFuture(false)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            Status.fromThrowable(failure).getCode() == code
+                ? CompletableFuture.completedFuture(false)
+                : CompletableFuture.failedFuture(failure));
   }
 
   @Override

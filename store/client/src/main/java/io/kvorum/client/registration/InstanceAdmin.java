@@ -178,11 +178,9 @@ public final class InstanceAdmin {
         true,
         state ->
             entryValue(state)
-                    .filter(
-                        entry ->
-                            EntryValues.withWeight(
-                                    entry, new JsonPrimitive(Integer.toString(weight)))
-                                .isEmpty())
+                    .filter(entry ->
+                        EntryValues.withWeight(entry, new JsonPrimitive(Integer.toString(weight)))
+                            .isEmpty())
                     .isPresent()
                 ? Optional.of(Refusal.NO_PLACE_FOR_WEIGHT)
                 : unknown(state),
@@ -315,11 +313,10 @@ public final class InstanceAdmin {
   /** Removes what the change has made unnecessary. The change stands even if that fails. */
   private InstanceState tidy(InstanceKeys keys, InstanceState state, long previousLease) {
     if (state.entryPair().getValue().equals(EntryValues.TOMBSTONE)) {
-      attempt(
-          () ->
-              calls.write(
-                  KVGrpc.getTxnMethod(),
-                  keys.commit(Access.ONE_KEY, state, List.of(InstanceKeys.delete(keys.entry())))));
+      attempt(() ->
+          calls.write(
+              KVGrpc.getTxnMethod(),
+              keys.commit(Access.ONE_KEY, state, List.of(InstanceKeys.delete(keys.entry())))));
     }
     if (previousLease != state.overridePair().getLease()) {
       release(keys, previousLease);
@@ -330,11 +327,10 @@ public final class InstanceAdmin {
   /** Revokes a lease only if it was granted for this override, so that no other key has it. */
   private void release(InstanceKeys keys, long lease) {
     if (LeaseIds.isMarked(keys.override(), lease)) {
-      attempt(
-          () ->
-              calls.write(
-                  LeaseGrpc.getLeaseRevokeMethod(),
-                  LeaseRevokeRequest.newBuilder().setID(lease).build()));
+      attempt(() ->
+          calls.write(
+              LeaseGrpc.getLeaseRevokeMethod(),
+              LeaseRevokeRequest.newBuilder().setID(lease).build()));
     }
   }
 

@@ -33,9 +33,8 @@ public record InstancePage(List<InstanceState> instances, Optional<ByteString> l
           .add(pair);
     }
     List<InstanceState> instances = new ArrayList<>();
-    grouped.forEach(
-        (keys, own) ->
-            instances.add(new InstanceState(keys, response.getHeader().getRevision(), own)));
+    grouped.forEach((keys, own) ->
+        instances.add(new InstanceState(keys, response.getHeader().getRevision(), own)));
     return new InstancePage(
         List.copyOf(instances),
         response.getMore() ? Optional.of(pairs.get(pairs.size() - 1).getKey()) : Optional.empty());

@@ -114,11 +114,10 @@ final class KeyTracker implements EntryStore.WatchListener {
 
   /** Cancels the watch, which may be at a member that has failed. */
   void unwatch() {
-    cancelWatch.ifPresent(
-        cancel -> {
-          cancel.run();
-          forgetWatch();
-        });
+    cancelWatch.ifPresent(cancel -> {
+      cancel.run();
+      forgetWatch();
+    });
   }
 
   private void forgetWatch() {

@@ -245,9 +245,8 @@ final class Lifecycle {
             .map(Trouble::text)
             .or(() -> lease.flatMap(it -> it.renewalTrouble))
             .or(() -> lease.filter(it -> isWanted() && it.overdue).map(it -> Reason.OVERDUE.text()))
-            .or(
-                () ->
-                    lease.filter(it -> isWanted()).flatMap(placement()::damage).map(Reason::text));
+            .or(() ->
+                lease.filter(it -> isWanted()).flatMap(placement()::damage).map(Reason::text));
     boolean withdrawn = state == State.WITHDRAWN;
     boolean finished = withdrawn && lease.isEmpty() && cleanup == Cleanup.NONE;
     return new Snapshot(
@@ -460,9 +459,8 @@ final class Lifecycle {
         Reason.REMOVAL_FAILED,
         store
             .checkWrite()
-            .handle(
-                (none, failure) ->
-                    failure != null && EtcdError.NO_SPACE.is(Status.fromThrowable(failure))),
+            .handle((none, failure) ->
+                failure != null && EtcdError.NO_SPACE.is(Status.fromThrowable(failure))),
         full -> {
           if (state == State.NOT_READY) {
             state = State.LEAVING;

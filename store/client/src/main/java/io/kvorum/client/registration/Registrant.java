@@ -63,12 +63,11 @@ public final class Registrant implements AutoCloseable {
       RandomGenerator random,
       Listener listener) {
     this.context =
-        new SynchronizationContext(
-            (thread, failure) ->
-                LOG.log(
-                    System.Logger.Level.ERROR,
-                    "unexpected error while registering " + key.toStringUtf8(),
-                    failure));
+        new SynchronizationContext((thread, failure) ->
+            LOG.log(
+                System.Logger.Level.ERROR,
+                "unexpected error while registering " + key.toStringUtf8(),
+                failure));
     this.timer = timer;
     this.nanoTime = nanoTime;
     this.value = value;
@@ -97,15 +96,14 @@ public final class Registrant implements AutoCloseable {
     wake = Optional.empty();
     lifecycle
         .wakeAt()
-        .ifPresent(
-            at ->
-                wake =
-                    Optional.of(
-                        context.schedule(
-                            lifecycle::advance,
-                            at - nanoTime.getAsLong(),
-                            TimeUnit.NANOSECONDS,
-                            timer)));
+        .ifPresent(at ->
+            wake =
+                Optional.of(
+                    context.schedule(
+                        lifecycle::advance,
+                        at - nanoTime.getAsLong(),
+                        TimeUnit.NANOSECONDS,
+                        timer)));
     if (snapshot.left()) {
       left.complete(null);
     }

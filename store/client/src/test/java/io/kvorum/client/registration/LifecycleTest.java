@@ -332,28 +332,27 @@ class LifecycleTest {
   @Tag("randomized")
   void afterAnyFaultsTheStoreHoldsExactlyWhatItShould() {
     seeds()
-        .forEach(
-            seed -> {
-              world = new Simulation(seed);
-              boolean service = seed % 5 != 0;
-              Simulation.Node node = world.new Node(service ? VALUE : PLAIN);
-              node.lifecycle.refresh();
-              for (int step = world.random.nextInt(80); step > 0; step--) {
-                disturb(node, service);
-                world.runFor(
-                    world.random.nextLong(world.random.nextBoolean() ? 60 * MILLI : 3 * SECOND));
-              }
-              int end = world.random.nextInt(3);
-              node.lifecycle.setReady(end == 0, "");
-              if (end == 2) {
-                node.lifecycle.withdraw(Reason.STOPPED);
-              }
-              world.runFor(world.random.nextLong(2 * TTL));
-              world.loss = 0;
-              world.cluster.full = false;
-              world.runFor(25 * TTL);
-              check(node, service, end == 0, end == 2);
-            });
+        .forEach(seed -> {
+          world = new Simulation(seed);
+          boolean service = seed % 5 != 0;
+          Simulation.Node node = world.new Node(service ? VALUE : PLAIN);
+          node.lifecycle.refresh();
+          for (int step = world.random.nextInt(80); step > 0; step--) {
+            disturb(node, service);
+            world.runFor(
+                world.random.nextLong(world.random.nextBoolean() ? 60 * MILLI : 3 * SECOND));
+          }
+          int end = world.random.nextInt(3);
+          node.lifecycle.setReady(end == 0, "");
+          if (end == 2) {
+            node.lifecycle.withdraw(Reason.STOPPED);
+          }
+          world.runFor(world.random.nextLong(2 * TTL));
+          world.loss = 0;
+          world.cluster.full = false;
+          world.runFor(25 * TTL);
+          check(node, service, end == 0, end == 2);
+        });
   }
 
   private void check(Simulation.Node node, boolean service, boolean ready, boolean withdrawn) {

@@ -86,12 +86,11 @@ final class SimulatedCluster implements BlockingCalls {
 
   void expire() {
     new TreeMap<>(leases)
-        .forEach(
-            (id, grant) -> {
-              if (grant.expiresAt() <= now.getAsLong()) {
-                revoke(id, true);
-              }
-            });
+        .forEach((id, grant) -> {
+          if (grant.expiresAt() <= now.getAsLong()) {
+            revoke(id, true);
+          }
+        });
   }
 
   void apply(List<RequestOp> operations, boolean expiry) {
@@ -138,10 +137,9 @@ final class SimulatedCluster implements BlockingCalls {
   TxnResponse commit(TxnRequest request) {
     boolean unchanged =
         request.getCompareList().stream()
-            .allMatch(
-                compare ->
-                    pair(compare.getKey()).map(KeyValue::getModRevision).orElse(0L)
-                        == compare.getModRevision());
+            .allMatch(compare ->
+                pair(compare.getKey()).map(KeyValue::getModRevision).orElse(0L)
+                    == compare.getModRevision());
     if (unchanged) {
       apply(request.getSuccessList(), false);
     }

@@ -190,15 +190,14 @@ final class Simulation {
       long wake = ++wakes;
       lifecycle
           .wakeAt()
-          .ifPresent(
-              at ->
-                  after(
-                      at - now,
-                      () -> {
-                        if (wake == wakes) {
-                          lifecycle.advance();
-                        }
-                      }));
+          .ifPresent(at ->
+              after(
+                  at - now,
+                  () -> {
+                    if (wake == wakes) {
+                      lifecycle.advance();
+                    }
+                  }));
     }
 
     /** A request can also take effect after its caller has given up. */

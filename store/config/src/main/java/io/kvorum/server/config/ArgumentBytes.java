@@ -59,19 +59,18 @@ public final class ArgumentBytes {
   /** As {@link #arguments}, for the variables of etcd, etcdctl and Kvorum. */
   public Map<String, String> variables(Map<String, String> decoded) {
     Map<String, String> restored = new TreeMap<>(decoded);
-    restored.replaceAll(
-        (name, value) -> {
-          if (isAscii(value) || !(name.startsWith("ETCD") || name.startsWith("KVORUM_"))) {
-            return value;
-          }
-          String raw =
-              read("environ").stream()
-                  .filter(entry -> entry.startsWith(name + "="))
-                  .map(entry -> entry.substring(name.length() + 1))
-                  .findFirst()
-                  .orElse("");
-          return restore(name, value, raw);
-        });
+    restored.replaceAll((name, value) -> {
+      if (isAscii(value) || !(name.startsWith("ETCD") || name.startsWith("KVORUM_"))) {
+        return value;
+      }
+      String raw =
+          read("environ").stream()
+              .filter(entry -> entry.startsWith(name + "="))
+              .map(entry -> entry.substring(name.length() + 1))
+              .findFirst()
+              .orElse("");
+      return restore(name, value, raw);
+    });
     return restored;
   }
 

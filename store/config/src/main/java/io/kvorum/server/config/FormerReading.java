@@ -89,13 +89,12 @@ final class FormerReading {
       mapping.forEach((key, value) -> bySpelling.put(key instanceof String k ? k : "", value));
     }
     Map<String, String> texts = new HashMap<>();
-    bySpelling.forEach(
-        (written, value) -> {
-          String key = written.toLowerCase(Locale.ROOT);
-          if (KEYS.contains(key) && !text(value).isEmpty()) {
-            texts.put(key, text(value));
-          }
-        });
+    bySpelling.forEach((written, value) -> {
+      String key = written.toLowerCase(Locale.ROOT);
+      if (KEYS.contains(key) && !text(value).isEmpty()) {
+        texts.put(key, text(value));
+      }
+    });
     return texts;
   }
 

@@ -68,25 +68,24 @@ final class LegacyFlags {
 
   /** Translates the flags that have a successor, unless that is given too, and logs the others. */
   void apply(FlagTable table, FlagValues values, List<Notice> notices) {
-    given.forEach(
-        (name, value) -> {
-          Optional<String> missing = missingFeature(name);
-          if (missing.isPresent()) {
-            notices.add(Notice.warn("ignoring " + name + ": " + missing.get()));
-          } else if (name.equals("debug") && isTrue(value) && !values.isGiven("log-level")) {
-            values.set(table.get("log-level"), "debug");
-            notices.add(Notice.warn("--debug is deprecated. Use '--log-level=debug' instead."));
-          } else if (name.equals("log-output")
-              && value.contains(",")
-              && !values.isGiven("log-outputs")) {
-            // etcd 3.4 ignores this flag too if it has only one value.
-            values.set(table.get("log-outputs"), value);
-            notices.add(Notice.warn("--log-output is deprecated. Use '--log-outputs' instead."));
-          } else {
-            notices.add(
-                Notice.warn("ignoring a flag of etcd 3.4 or 3.5 that has no effect", "flag", name));
-          }
-        });
+    given.forEach((name, value) -> {
+      Optional<String> missing = missingFeature(name);
+      if (missing.isPresent()) {
+        notices.add(Notice.warn("ignoring " + name + ": " + missing.get()));
+      } else if (name.equals("debug") && isTrue(value) && !values.isGiven("log-level")) {
+        values.set(table.get("log-level"), "debug");
+        notices.add(Notice.warn("--debug is deprecated. Use '--log-level=debug' instead."));
+      } else if (name.equals("log-output")
+          && value.contains(",")
+          && !values.isGiven("log-outputs")) {
+        // etcd 3.4 ignores this flag too if it has only one value.
+        values.set(table.get("log-outputs"), value);
+        notices.add(Notice.warn("--log-output is deprecated. Use '--log-outputs' instead."));
+      } else {
+        notices.add(
+            Notice.warn("ignoring a flag of etcd 3.4 or 3.5 that has no effect", "flag", name));
+      }
+    });
   }
 
   private Optional<String> missingFeature(String name) {

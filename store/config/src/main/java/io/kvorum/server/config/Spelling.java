@@ -26,10 +26,9 @@ public final class Spelling {
       return Optional.of("client-crl-file");
     }
     return names.stream()
-        .filter(
-            name ->
-                (typed.length() > TYPOS_MAX && name.startsWith(typed))
-                    || distance(typed, name) <= Math.min(TYPOS_MAX, name.length() / 3))
+        .filter(name ->
+            (typed.length() > TYPOS_MAX && name.startsWith(typed))
+                || distance(typed, name) <= Math.min(TYPOS_MAX, name.length() / 3))
         .min(Comparator.comparingInt((String name) -> distance(typed, name)).thenComparing(n -> n));
   }
 

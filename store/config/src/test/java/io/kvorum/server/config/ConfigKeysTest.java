@@ -94,10 +94,9 @@ class ConfigKeysTest {
       assertThat(parse(yaml).notices())
           .filteredOn(notice -> notice.event().contains("sets the same option"))
           .singleElement()
-          .satisfies(
-              notice ->
-                  assertThat(notice.keysAndValues().get(1).toString())
-                      .startsWith(ignored.split(":", 2)[0]));
+          .satisfies(notice ->
+              assertThat(notice.keysAndValues().get(1).toString())
+                  .startsWith(ignored.split(":", 2)[0]));
     }
   }
 

@@ -42,18 +42,17 @@ class IgnoredOptionsTest {
     assertThat(FlagTable.create().all().values())
         .filteredOn(flag -> flag.effect() == Flag.Effect.NO_EFFECT)
         .hasSizeGreaterThan(30)
-        .allSatisfy(
-            flag -> {
-              String value = flag.defaultValue().isEmpty() ? "x" : flag.defaultValue();
-              String expected = IgnoredOptions.withoutEffect(flag.name()).toString();
-              assertThat(expected).contains(flag.name());
-              assertThat(
-                      List.of(
-                          parse("", Map.of(), "--" + flag.name() + "=" + value),
-                          parse("", Map.of(flag.environment(), value)),
-                          parse(flag.name() + ": " + value, Map.of(), "--config-file=f")))
-                  .allSatisfy(parsed -> assertThat(warnings(parsed)).contains(expected));
-            });
+        .allSatisfy(flag -> {
+          String value = flag.defaultValue().isEmpty() ? "x" : flag.defaultValue();
+          String expected = IgnoredOptions.withoutEffect(flag.name()).toString();
+          assertThat(expected).contains(flag.name());
+          assertThat(
+                  List.of(
+                      parse("", Map.of(), "--" + flag.name() + "=" + value),
+                      parse("", Map.of(flag.environment(), value)),
+                      parse(flag.name() + ": " + value, Map.of(), "--config-file=f")))
+              .allSatisfy(parsed -> assertThat(warnings(parsed)).contains(expected));
+        });
   }
 
   @Test

@@ -41,14 +41,12 @@ class LegacyFlagsTest {
               .toList();
       assertThat(settings)
           .hasSizeGreaterThan(110)
-          .allSatisfy(
-              setting -> {
-                for (Parsed parsed : inAllForms(setting)) {
-                  assertThat(served(parsed).notices().toString())
-                      .doesNotContain(
-                          "unrecognized", ConfigFile.UNKNOWN_KEY, "remove this setting");
-                }
-              });
+          .allSatisfy(setting -> {
+            for (Parsed parsed : inAllForms(setting)) {
+              assertThat(served(parsed).notices().toString())
+                  .doesNotContain("unrecognized", ConfigFile.UNKNOWN_KEY, "remove this setting");
+            }
+          });
     }
   }
 

@@ -100,14 +100,13 @@ public final class OperationTimes {
   void collect(MetricsText out, String family, String help, BinaryOperator<String> labels) {
     Map<String, Outcomes> all = new TreeMap<>(others);
     NAMES.forEach((kind, name) -> all.put(name, byKind.get(kind)));
-    all.forEach(
-        (operation, outcomes) -> {
-          if (!outcomes.succeeded.isEmpty()) {
-            out.histogram(family, help, labels.apply(operation, "true"), outcomes.succeeded);
-          }
-          if (!outcomes.failed.isEmpty()) {
-            out.histogram(family, help, labels.apply(operation, "false"), outcomes.failed);
-          }
-        });
+    all.forEach((operation, outcomes) -> {
+      if (!outcomes.succeeded.isEmpty()) {
+        out.histogram(family, help, labels.apply(operation, "true"), outcomes.succeeded);
+      }
+      if (!outcomes.failed.isEmpty()) {
+        out.histogram(family, help, labels.apply(operation, "false"), outcomes.failed);
+      }
+    });
   }
 }

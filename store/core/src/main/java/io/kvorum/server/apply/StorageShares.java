@@ -255,16 +255,15 @@ public final class StorageShares extends ForwardingProposals {
     long all = capacity.indexBytes.getAsLong();
     long used = store.heapBytes();
     if (!isCurrent(prefix.index, table, used, all) && prefix.measuring.compareAndSet(false, true)) {
-      background.execute(
-          () -> {
-            try {
-              measureIndex(table, prefix);
-            } catch (StoreClosedException stopping) {
-              // No later put needs the result.
-            } finally {
-              prefix.measuring.set(false);
-            }
-          });
+      background.execute(() -> {
+        try {
+          measureIndex(table, prefix);
+        } catch (StoreClosedException stopping) {
+          // No later put needs the result.
+        } finally {
+          prefix.measuring.set(false);
+        }
+      });
     }
     Sample sample = prefix.index;
     return index(prefix, isLowerBound(sample, table, used, all) ? sample.prefixBytes : 0);

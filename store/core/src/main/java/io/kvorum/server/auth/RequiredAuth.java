@@ -79,12 +79,10 @@ public final class RequiredAuth {
 
   private void advance(String password, CompletableFuture<Void> established) {
     try {
-      workers.execute(
-          () ->
-              next(state.view(), password)
-                  .ifPresentOrElse(
-                      step -> propose(step, password, established),
-                      () -> established.complete(null)));
+      workers.execute(() ->
+          next(state.view(), password)
+              .ifPresentOrElse(
+                  step -> propose(step, password, established), () -> established.complete(null)));
     } catch (RejectedExecutionException busy) {
       retry(password, established);
     }

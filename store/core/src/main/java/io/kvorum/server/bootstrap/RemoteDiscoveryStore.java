@@ -159,12 +159,11 @@ final class RemoteDiscoveryStore implements DiscoveryStore {
                 .build());
     return new Listing(
         found.getKvsList().stream()
-            .map(
-                kv ->
-                    new Entry(
-                        kv.getKey().toStringUtf8(),
-                        kv.getValue().toStringUtf8(),
-                        kv.getCreateRevision()))
+            .map(kv ->
+                new Entry(
+                    kv.getKey().toStringUtf8(),
+                    kv.getValue().toStringUtf8(),
+                    kv.getCreateRevision()))
             .toList(),
         found.getHeader().getRevision());
   }

@@ -19,10 +19,8 @@ public final class DamageStatus {
   /** Returns the status of a failed maintenance request. Any other cause than damage is unknown. */
   public static Status of(Throwable failure) {
     return StoreCorruptException.in(failure)
-        .map(
-            damage ->
-                UNAVAILABLE.withDescription(
-                    UNAVAILABLE.getDescription() + ": " + damage.getMessage()))
+        .map(damage ->
+            UNAVAILABLE.withDescription(UNAVAILABLE.getDescription() + ": " + damage.getMessage()))
         .orElseGet(() -> Status.UNKNOWN.withDescription(String.valueOf(failure.getMessage())));
   }
 }

@@ -107,24 +107,23 @@ final class WriteResponseCheck {
       return;
     }
     ResponseBudget.Reservation measured = new ResponseBudget(limitBytes).open();
-    path.run(
-        op -> {
-          Record kept =
-              op.getRequestPut().getIgnoreValue()
-                  ? reader.get(op.getRequestPut().getKey().toByteArray())
-                  : null;
-          if (kept != null) {
-            reader.fetch(kept, Record.Part.VALUE);
-          }
-          RangeRequest range = returned(op);
-          if (range != null) {
-            try (ResponseBudget.Reservation held = sorting.open()) {
-              Selection selection = Selection.of(reader, range, held);
-              measured.add(held.bytes());
-              Pairs.reserve(selection.records(), range.getKeysOnly(), measured);
-            }
-          }
-          return null;
-        });
+    path.run(op -> {
+      Record kept =
+          op.getRequestPut().getIgnoreValue()
+              ? reader.get(op.getRequestPut().getKey().toByteArray())
+              : null;
+      if (kept != null) {
+        reader.fetch(kept, Record.Part.VALUE);
+      }
+      RangeRequest range = returned(op);
+      if (range != null) {
+        try (ResponseBudget.Reservation held = sorting.open()) {
+          Selection selection = Selection.of(reader, range, held);
+          measured.add(held.bytes());
+          Pairs.reserve(selection.records(), range.getKeysOnly(), measured);
+        }
+      }
+      return null;
+    });
   }
 }

@@ -36,12 +36,11 @@ final class ExpiredRevisions {
     return ranges.reversed().stream()
         .takeWhile(range -> first <= last && range.last() >= first)
         .filter(range -> range.first() <= last)
-        .map(
-            range ->
-                RevisionRange.newBuilder()
-                    .setFirst(Math.max(first, range.first()))
-                    .setLast(Math.min(last, range.last()))
-                    .build())
+        .map(range ->
+            RevisionRange.newBuilder()
+                .setFirst(Math.max(first, range.first()))
+                .setLast(Math.min(last, range.last()))
+                .build())
         .toList()
         .reversed();
   }

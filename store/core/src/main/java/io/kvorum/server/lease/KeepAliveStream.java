@@ -49,12 +49,9 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
 
   /** Guards the fields below. A response throws if an interceptor has ended the call. */
   private final SynchronizationContext serial =
-      new SynchronizationContext(
-          (_, closed) ->
-              LOG.log(
-                  System.Logger.Level.DEBUG,
-                  "response to a keep-alive stream that has ended",
-                  closed));
+      new SynchronizationContext((_, closed) ->
+          LOG.log(
+              System.Logger.Level.DEBUG, "response to a keep-alive stream that has ended", closed));
 
   private final Deque<Pending> pending = new ArrayDeque<>(1);
   private int taken;
@@ -97,12 +94,11 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     }
     Pending next = new Pending();
     renewal.renew(request, mayWait(), next);
-    serial.execute(
-        () -> {
-          requested = false;
-          pending.add(next);
-          advance();
-        });
+    serial.execute(() -> {
+      requested = false;
+      pending.add(next);
+      advance();
+    });
   }
 
   private boolean mayWait() {
@@ -117,11 +113,10 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
   /** The client sends no more, but gets the responses that are still due. */
   @Override
   public void onCompleted() {
-    serial.execute(
-        () -> {
-          halfClosed = true;
-          advance();
-        });
+    serial.execute(() -> {
+      halfClosed = true;
+      advance();
+    });
   }
 
   @Override

@@ -71,14 +71,13 @@ public final class LeaseShares extends ForwardingProposals {
             .getID();
     log.propose(
         request,
-        completion.mapped(
-            response -> {
-              Lease lease = lessor.find(id);
-              if (lease != null) {
-                owners.assign(lease, client);
-              }
-              return response;
-            }));
+        completion.mapped(response -> {
+          Lease lease = lessor.find(id);
+          if (lease != null) {
+            owners.assign(lease, client);
+          }
+          return response;
+        }));
   }
 
   private Status roomForKeys(LogRequest.Builder request) {

@@ -182,9 +182,8 @@ public final class ConversionHashCheck {
   private List<String> described(Verdict verdict) {
     return findings.entrySet().stream()
         .filter(finding -> finding.getValue().verdict() == verdict)
-        .map(
-            finding ->
-                "member " + MemberIds.hex(finding.getKey()) + ": " + finding.getValue().detail())
+        .map(finding ->
+            "member " + MemberIds.hex(finding.getKey()) + ": " + finding.getValue().detail())
         .sorted()
         .toList();
   }

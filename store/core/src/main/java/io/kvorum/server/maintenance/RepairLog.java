@@ -212,12 +212,11 @@ public final class RepairLog implements MetricSource {
     return unrepaired.values().stream()
         .filter(Damage::isWaiting)
         .limit(UNREPAIRED_SHOWN_MAX)
-        .map(
-            damage ->
-                "the repair of "
-                    + damage.repair.getFile()
-                    + " is waiting: "
-                    + damage.repair.getWaitingReason())
+        .map(damage ->
+            "the repair of "
+                + damage.repair.getFile()
+                + " is waiting: "
+                + damage.repair.getWaitingReason())
         .toList();
   }
 

@@ -65,13 +65,12 @@ final class ClockOffset {
   }
 
   synchronized void collect(MetricsText out, String labels) {
-    millis.ifPresent(
-        offset ->
-            out.gauge(
-                "kvorum_peer_clock_offset_seconds",
-                "How far the peer's clock is at least ahead of this member's, or behind it if"
-                    + " negative.",
-                labels,
-                offset / 1e3));
+    millis.ifPresent(offset ->
+        out.gauge(
+            "kvorum_peer_clock_offset_seconds",
+            "How far the peer's clock is at least ahead of this member's, or behind it if"
+                + " negative.",
+            labels,
+            offset / 1e3));
   }
 }

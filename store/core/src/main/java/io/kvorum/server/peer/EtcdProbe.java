@@ -98,9 +98,8 @@ public final class EtcdProbe {
   public void peerIsListening() {
     waiting.stream()
         .filter(probe -> probe.repeats().getAndIncrement() < REPEATS_MAX)
-        .forEach(
-            probe ->
-                ask(probe.url()).thenAccept(etcd -> etcd.ifPresent(probe.verdict()::complete)));
+        .forEach(probe ->
+            ask(probe.url()).thenAccept(etcd -> etcd.ifPresent(probe.verdict()::complete)));
   }
 
   private CompletableFuture<Boolean> isEtcd(String url) {
@@ -115,14 +114,13 @@ public final class EtcdProbe {
     CompletableFuture<Optional<Boolean>> verdict = new CompletableFuture<>();
     // The DNS lookup blocks, so it must not run on the event loop.
     Thread.ofVirtual()
-        .start(
-            () -> {
-              try {
-                connect(PeerUrls.parse(url), verdict);
-              } catch (RuntimeException cannotDial) {
-                verdict.complete(Optional.empty());
-              }
-            });
+        .start(() -> {
+          try {
+            connect(PeerUrls.parse(url), verdict);
+          } catch (RuntimeException cannotDial) {
+            verdict.complete(Optional.empty());
+          }
+        });
     return verdict.completeOnTimeout(Optional.empty(), TOTAL_MILLIS, TimeUnit.MILLISECONDS);
   }
 
@@ -144,12 +142,11 @@ public final class EtcdProbe {
         .handler(new Exchange(endpoint, verdict))
         .connect(
             remote, local == null || endpoint.isUnix() ? null : new InetSocketAddress(local, 0))
-        .addListener(
-            connected -> {
-              if (!connected.isSuccess()) {
-                verdict.complete(Optional.empty());
-              }
-            });
+        .addListener(connected -> {
+          if (!connected.isSuccess()) {
+            verdict.complete(Optional.empty());
+          }
+        });
   }
 
   /** Sends one request and reads its response. The connection is closed whatever the outcome. */

@@ -89,12 +89,8 @@ final class HandoverPolicy {
     options =
         raft.membership().voters().stream()
             .filter(id -> id != raft.id() && reports.containsKey(id))
-            .map(
-                id ->
-                    option
-                        .setSuccessor(id)
-                        .setSuccessorNanos(commitNanos(raft, id, reports))
-                        .build())
+            .map(id ->
+                option.setSuccessor(id).setSuccessorNanos(commitNanos(raft, id, reports)).build())
             .filter(handover -> handover.getSuccessorNanos() < limit)
             .toList();
     fastSeconds = options.isEmpty() ? fastSeconds + 1 : 0;

@@ -116,12 +116,11 @@ final class HandshakeTimeouts implements InternalProtocolNegotiator.ProtocolNego
         // Netty's own timeout of ten seconds could expire before ours.
         tls.setHandshakeTimeoutMillis(0);
       }
-      promise.addListener(
-          connected -> {
-            if (!connected.isSuccess()) {
-              fail(connected.cause().getMessage());
-            }
-          });
+      promise.addListener(connected -> {
+        if (!connected.isSuccess()) {
+          fail(connected.cause().getMessage());
+        }
+      });
       context.connect(remote, local, promise);
     }
 
@@ -133,12 +132,11 @@ final class HandshakeTimeouts implements InternalProtocolNegotiator.ProtocolNego
       } else {
         expect(context, "the TLS handshake");
         tls.handshakeFuture()
-            .addListener(
-                handshake -> {
-                  if (handshake.isSuccess()) {
-                    expect(context, "the HTTP/2 handshake");
-                  }
-                });
+            .addListener(handshake -> {
+              if (handshake.isSuccess()) {
+                expect(context, "the HTTP/2 handshake");
+              }
+            });
       }
       context.fireChannelActive();
     }

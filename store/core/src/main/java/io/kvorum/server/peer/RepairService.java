@@ -65,18 +65,17 @@ public final class RepairService extends PeerRepairGrpc.PeerRepairImplBase {
 
   private static void run(Executor executor, StreamObserver<?> observer, Work work) {
     try {
-      executor.execute(
-          () -> {
-            try {
-              work.run();
-              observer.onCompleted();
-            } catch (InterruptedException stopping) {
-              Thread.currentThread().interrupt();
-              fail(observer, "the member is stopping");
-            } catch (IOException | ExecutionException | TimeoutException | RuntimeException e) {
-              fail(observer, e.getMessage() == null ? e.toString() : e.getMessage());
-            }
-          });
+      executor.execute(() -> {
+        try {
+          work.run();
+          observer.onCompleted();
+        } catch (InterruptedException stopping) {
+          Thread.currentThread().interrupt();
+          fail(observer, "the member is stopping");
+        } catch (IOException | ExecutionException | TimeoutException | RuntimeException e) {
+          fail(observer, e.getMessage() == null ? e.toString() : e.getMessage());
+        }
+      });
     } catch (RejectedExecutionException busy) {
       fail(observer, "the member is busy or stopping");
     }

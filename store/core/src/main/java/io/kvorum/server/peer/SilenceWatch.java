@@ -63,11 +63,10 @@ final class SilenceWatch extends ClientStreamTracer.Factory implements ClientInt
       var _ =
           probeAnew
               .get()
-              .whenComplete(
-                  (_, failure) -> {
-                    boolean proven = failure == null && heardNanos == silentSince;
-                    checkIn(timeoutMillis / (proven ? 4 : 1), stream, dropped, proven);
-                  });
+              .whenComplete((_, failure) -> {
+                boolean proven = failure == null && heardNanos == silentSince;
+                checkIn(timeoutMillis / (proven ? 4 : 1), stream, dropped, proven);
+              });
     }
   }
 

@@ -86,14 +86,13 @@ public final class QuotaCheck {
     List<KeySpan> deleted = KeySpan.union(deletes);
     Map<ByteString, Quota> touched = new LinkedHashMap<>();
     Map<ByteString, Growth> growths = new LinkedHashMap<>();
-    puts.forEach(
-        (key, put) -> {
-          Growth growth = growth(key, put.request(), deleted);
-          for (Quota quota : put.quotas()) {
-            touched.put(quota.getPrefix(), quota);
-            growths.merge(quota.getPrefix(), growth, Growth::plus);
-          }
-        });
+    puts.forEach((key, put) -> {
+      Growth growth = growth(key, put.request(), deleted);
+      for (Quota quota : put.quotas()) {
+        touched.put(quota.getPrefix(), quota);
+        growths.merge(quota.getPrefix(), growth, Growth::plus);
+      }
+    });
     for (Quota quota : touched.values()) {
       Optional<Violation> violation = violation(quota, growths.get(quota.getPrefix()), deleted);
       if (violation.isPresent()) {

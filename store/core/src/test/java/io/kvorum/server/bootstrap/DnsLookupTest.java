@@ -50,12 +50,11 @@ class DnsLookupTest {
   void reads_srv_records_and_says_which_name_has_none() throws Exception {
     try (DatagramSocket server = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
       Thread.ofVirtual()
-          .start(
-              () -> {
-                while (!server.isClosed()) {
-                  answer(server);
-                }
-              });
+          .start(() -> {
+            while (!server.isClosed()) {
+              answer(server);
+            }
+          });
       DnsLookup lookup = new DnsLookup("127.0.0.1:" + server.getLocalPort());
       assertThat(lookup.targets("_etcd-server._tcp.example"))
           .containsExactly(new SrvDiscovery.Target("m1.example.", 2380));

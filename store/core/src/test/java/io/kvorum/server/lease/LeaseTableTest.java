@@ -83,13 +83,12 @@ class LeaseTableTest {
     List<Lease> lasting = LongStream.range(0, 50).mapToObj(this::add).toList();
     AtomicBoolean done = new AtomicBoolean();
     CompletableFuture<Void> writer =
-        CompletableFuture.runAsync(
-            () -> {
-              for (long first = 100; !done.get(); first += 500) {
-                LongStream.range(first, first + 500).forEach(this::add);
-                LongStream.range(first, first + 500).forEach(table::remove);
-              }
-            });
+        CompletableFuture.runAsync(() -> {
+          for (long first = 100; !done.get(); first += 500) {
+            LongStream.range(first, first + 500).forEach(this::add);
+            LongStream.range(first, first + 500).forEach(table::remove);
+          }
+        });
     try {
       for (int round = 0; round < 20_000; round++) {
         assertThat(lasting.stream().filter(lease -> table.get(lease.id()) == null)).isEmpty();

@@ -72,11 +72,10 @@ class ExtensionFramesTest {
     CompletableFuture<Void> paused = new CompletableFuture<>();
     ports
         .group()
-        .execute(
-            () -> {
-              paused.complete(null);
-              resumed.join();
-            });
+        .execute(() -> {
+          paused.complete(null);
+          resumed.join();
+        });
     paused.get(30, SECONDS);
   }
 

@@ -40,11 +40,10 @@ class ReadThreadsTest {
       var done =
           loops
               .group()
-              .submit(
-                  () -> {
-                    new ReadIndexReads(new FakeNode()).await(read);
-                    return continuedOn.isDone();
-                  });
+              .submit(() -> {
+                new ReadIndexReads(new FakeNode()).await(read);
+                return continuedOn.isDone();
+              });
       assertThat(done.get(30, SECONDS)).isTrue();
     }
   }

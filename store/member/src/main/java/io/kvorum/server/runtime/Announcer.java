@@ -78,15 +78,14 @@ final class Announcer {
     return consensus
         .lostData
         .mayAnnounce(() -> consensus.status().leader() != 0, member.threads().scrubber())
-        .thenCompose(
-            allowed ->
-                new Publisher(consensus.proposals, timer)
-                    .publish(
-                        member.kernel().memberId(),
-                        name,
-                        clientUrls,
-                        announcedLevel(),
-                        HistoryId.forNewHistory(new SecureRandom())))
+        .thenCompose(allowed ->
+            new Publisher(consensus.proposals, timer)
+                .publish(
+                    member.kernel().memberId(),
+                    name,
+                    clientUrls,
+                    announcedLevel(),
+                    HistoryId.forNewHistory(new SecureRandom())))
         .thenCompose(announced -> setVersionIfAlone());
   }
 

@@ -86,14 +86,13 @@ final class Consensus {
     saveTimes = () -> times.save(members.historyOfFiles().id(), directory.guard());
     members.listen(view -> directory.noteFeatureLevel(view.featureLevel()));
     PeerUrlsFile peerUrls = new PeerUrlsFile(directory.member());
-    members.listen(
-        view ->
-            peerUrls.update(
-                view.members().values().stream()
-                    .filter(peer -> peer.id() != id)
-                    .flatMap(peer -> peer.peerUrls().stream())
-                    .toList(),
-                directory.guard()));
+    members.listen(view ->
+        peerUrls.update(
+            view.members().values().stream()
+                .filter(peer -> peer.id() != id)
+                .flatMap(peer -> peer.peerUrls().stream())
+                .toList(),
+            directory.guard()));
     current.listen(
         () -> replica.meter().warnAfter(current.get().maintenance().warningApplyDuration()));
 

@@ -115,11 +115,10 @@ final class EtcdPeerGuard {
       var _ =
           probe
               .findEtcd(unconnectedUrls())
-              .thenAccept(
-                  etcd -> {
-                    found(etcd, stop);
-                    probing.set(false);
-                  });
+              .thenAccept(etcd -> {
+                found(etcd, stop);
+                probing.set(false);
+              });
     }
   }
 

@@ -101,12 +101,11 @@ final class EtcdConversionTest {
   private boolean crashes(int step) throws Exception {
     AtomicInteger left = new AtomicInteger(step);
     try {
-      convert(
-          point -> {
-            if (left.decrementAndGet() == 0) {
-              throw new Crash();
-            }
-          });
+      convert(point -> {
+        if (left.decrementAndGet() == 0) {
+          throw new Crash();
+        }
+      });
       return false;
     } catch (Crash crash) {
       return true;

@@ -96,11 +96,10 @@ class InterceptorOrderTest {
 
   /** Returns the error of a call that needs the role root. */
   private static String refusal(Channel channel) {
-    return assertThatThrownBy(
-            () ->
-                MaintenanceGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(30, TimeUnit.SECONDS)
-                    .defragment(DefragmentRequest.getDefaultInstance()))
+    return assertThatThrownBy(() ->
+            MaintenanceGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(30, TimeUnit.SECONDS)
+                .defragment(DefragmentRequest.getDefaultInstance()))
         .actual()
         .getMessage();
   }

@@ -107,9 +107,8 @@ class ProgressPortsTest {
       ports.progress().advance(WorkStep.DOWNLOAD, 7);
       assertThat(get("/progress")).contains("Restoring", "\"workBytes\":7");
     }
-    assertThatThrownBy(
-            () ->
-                ProgressPorts.ofCommand(Activity.RESTORING, Map.of(ProgressPorts.VARIABLE, "2381")))
+    assertThatThrownBy(() ->
+            ProgressPorts.ofCommand(Activity.RESTORING, Map.of(ProgressPorts.VARIABLE, "2381")))
         .hasMessageContaining("http://IP:PORT");
   }
 }

@@ -132,9 +132,8 @@ public final class RestartableMember implements AutoCloseable {
           if (!server.failure().isDone()) {
             kv().range(request)
                 .getKvsList()
-                .forEach(
-                    pair ->
-                        content.put(pair.getKey().toStringUtf8(), pair.getValue().toStringUtf8()));
+                .forEach(pair ->
+                    content.put(pair.getKey().toStringUtf8(), pair.getValue().toStringUtf8()));
           }
         });
     return content;

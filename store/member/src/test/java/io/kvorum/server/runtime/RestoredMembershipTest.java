@@ -32,15 +32,9 @@ class RestoredMembershipTest {
       String restored, String listed, String flag, boolean refused) {
     List<Member> members =
         Stream.of(restored.split(" "))
-            .map(
-                host ->
-                    new Member(
-                        host.hashCode(),
-                        "restored-" + host,
-                        List.of(url(host)),
-                        List.of(),
-                        false,
-                        0))
+            .map(host ->
+                new Member(
+                    host.hashCode(), "restored-" + host, List.of(url(host)), List.of(), false, 0))
             .toList();
     String cluster =
         Stream.of(listed.split(" "))

@@ -56,10 +56,9 @@ class SimultaneousForceTest {
       assertThat(starts)
           .filteredOn(start -> start.state() == Future.State.FAILED)
           .isNotEmpty()
-          .allSatisfy(
-              start ->
-                  assertThat(start.exceptionNow())
-                      .hasMessageContaining("would found a second cluster"));
+          .allSatisfy(start ->
+              assertThat(start.exceptionNow())
+                  .hasMessageContaining("would found a second cluster"));
     }
   }
 

@@ -79,10 +79,9 @@ class StandbyAccessTest {
         .hasMessageContaining(ANONYMOUS);
     assertThatThrownBy(() -> addLearner(Headers.withToken(standby.channel, "wrong")))
         .hasMessageContaining("invalid auth token");
-    assertThatThrownBy(
-            () ->
-                LeaseGrpc.newBlockingStub(standby.channel)
-                    .leaseLeases(LeaseLeasesRequest.getDefaultInstance()))
+    assertThatThrownBy(() ->
+            LeaseGrpc.newBlockingStub(standby.channel)
+                .leaseLeases(LeaseLeasesRequest.getDefaultInstance()))
         .hasMessageContaining("UNAVAILABLE");
   }
 
@@ -126,26 +125,21 @@ class StandbyAccessTest {
         Await.until("the first seed ends", () -> root.call(StandbyAccessTest::status).getHasData());
         assertThatThrownBy(() -> addLearner(standby.channel)).hasMessageContaining(ANONYMOUS);
         root(source, PASSWORD)
-            .call(
-                channel ->
-                    AuthGrpc.newBlockingStub(channel)
-                        .roleAdd(AuthRoleAddRequest.newBuilder().setName("later").build()));
+            .call(channel ->
+                AuthGrpc.newBlockingStub(channel)
+                    .roleAdd(AuthRoleAddRequest.newBuilder().setName("later").build()));
         Await.until("a later role is copied", () -> roles(root).contains("later"));
         PromoteResponse promoted =
-            root.call(
-                channel ->
-                    StandbyGrpc.newBlockingStub(channel)
-                        .promote(PromoteRequest.getDefaultInstance()));
+            root.call(channel ->
+                StandbyGrpc.newBlockingStub(channel).promote(PromoteRequest.getDefaultInstance()));
         assertThat(promoted.getStatus().getState()).isEqualTo(StandbyStatus.State.PROMOTED);
       }
     }
   }
 
   private static List<String> roles(Connection root) {
-    return root.call(
-            channel ->
-                AuthGrpc.newBlockingStub(channel)
-                    .roleList(AuthRoleListRequest.getDefaultInstance()))
+    return root.call(channel ->
+            AuthGrpc.newBlockingStub(channel).roleList(AuthRoleListRequest.getDefaultInstance()))
         .getRolesList();
   }
 

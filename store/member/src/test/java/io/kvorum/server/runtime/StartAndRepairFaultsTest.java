@@ -92,16 +92,14 @@ class StartAndRepairFaultsTest {
           call
               + " at "
               + StackWalker.getInstance()
-                  .walk(
-                      frames ->
-                          frames
-                              .filter(
-                                  frame ->
-                                      frame.getClassName().startsWith("io.kvorum")
-                                          && !HELPERS.matcher(frame.getClassName()).matches())
-                              .filter(frame -> classes.add(frame.getClassName()))
-                              .limit(error.equals(FaultyFileSystem.EIO) ? FRAMES + 1 : FRAMES)
-                              .toList());
+                  .walk(frames ->
+                      frames
+                          .filter(frame ->
+                              frame.getClassName().startsWith("io.kvorum")
+                                  && !HELPERS.matcher(frame.getClassName()).matches())
+                          .filter(frame -> classes.add(frame.getClassName()))
+                          .limit(error.equals(FaultyFileSystem.EIO) ? FRAMES + 1 : FRAMES)
+                          .toList());
       if (failedCalls.add(error + place)) {
         failed = Optional.of(file + ": " + place);
         throw new FileSystemException(file.toString(), null, error);

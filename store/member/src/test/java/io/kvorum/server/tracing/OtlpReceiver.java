@@ -42,11 +42,10 @@ final class OtlpReceiver implements AutoCloseable {
     ServerCalls.UnaryMethod<byte[], byte[]> method =
         (request, response) -> {
           receive(parse(ByteString.copyFrom(request)));
-          responsive.thenRun(
-              () -> {
-                response.onNext(new byte[0]);
-                response.onCompleted();
-              });
+          responsive.thenRun(() -> {
+            response.onNext(new byte[0]);
+            response.onCompleted();
+          });
         };
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))

@@ -194,14 +194,12 @@ final class EtcdEntryTranslator {
   private static List<RequestOp> checkedByEarlyReleases(List<RequestOp> operations) {
     return operations.stream()
         .filter(operation -> !operation.hasRequestTxn())
-        .map(
-            operation ->
-                operation.hasRequestPut()
-                    ? RequestOp.newBuilder()
-                        .setRequestPut(
-                            operation.getRequestPut().toBuilder().clearLease().clearPrevKv())
-                        .build()
-                    : operation)
+        .map(operation ->
+            operation.hasRequestPut()
+                ? RequestOp.newBuilder()
+                    .setRequestPut(operation.getRequestPut().toBuilder().clearLease().clearPrevKv())
+                    .build()
+                : operation)
         .toList();
   }
 

@@ -78,10 +78,9 @@ public final class EtcdV2Keys {
     try (Stream<Path> files = CheckedFiles.isDirectory(snap) ? Files.list(snap) : Stream.empty()) {
       newest =
           files
-              .filter(
-                  file ->
-                      file.toString().endsWith(".snap")
-                          && file.compareTo(snap.resolve(newestCommitted)) <= 0)
+              .filter(file ->
+                  file.toString().endsWith(".snap")
+                      && file.compareTo(snap.resolve(newestCommitted)) <= 0)
               .max(Comparator.naturalOrder());
     }
     if (newest.isEmpty()) {

@@ -91,19 +91,18 @@ public final class EventStream implements AutoCloseable {
    * bytesMax} of events.
    */
   static EventStream open(RemoteCluster cluster, long revision, boolean fragments, int bytesMax) {
-    return cluster.use(
-        channel -> {
-          EventStream stream =
-              new EventStream(
-                  channel, fragments ? RemoteCluster.MESSAGE_BYTES_MAX : bytesMax, bytesMax);
-          try {
-            stream.create(revision, fragments);
-            return stream;
-          } catch (RuntimeException failed) {
-            stream.close();
-            throw failed;
-          }
-        });
+    return cluster.use(channel -> {
+      EventStream stream =
+          new EventStream(
+              channel, fragments ? RemoteCluster.MESSAGE_BYTES_MAX : bytesMax, bytesMax);
+      try {
+        stream.create(revision, fragments);
+        return stream;
+      } catch (RuntimeException failed) {
+        stream.close();
+        throw failed;
+      }
+    });
   }
 
   private synchronized void create(long revision, boolean fragments) {

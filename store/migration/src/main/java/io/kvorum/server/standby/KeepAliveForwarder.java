@@ -53,20 +53,19 @@ final class KeepAliveForwarder implements LeaseSource {
       return;
     }
     try {
-      threads.execute(
-          () -> {
-            long ttlSeconds;
-            try {
-              ttlSeconds = renew(id);
-            } catch (RuntimeException failed) {
-              // The source's own status would be about the standby's login, not the client's.
-              completion.failed(unavailable(Calls.reason(Status.fromThrowable(failed))));
-              return;
-            } finally {
-              inFlight.release();
-            }
-            completion.done(ttlSeconds);
-          });
+      threads.execute(() -> {
+        long ttlSeconds;
+        try {
+          ttlSeconds = renew(id);
+        } catch (RuntimeException failed) {
+          // The source's own status would be about the standby's login, not the client's.
+          completion.failed(unavailable(Calls.reason(Status.fromThrowable(failed))));
+          return;
+        } finally {
+          inFlight.release();
+        }
+        completion.done(ttlSeconds);
+      });
     } catch (RejectedExecutionException stopping) {
       inFlight.release();
       completion.failed(EtcdError.SERVER_STOPPED.exception());

@@ -48,18 +48,17 @@ final class LeaseCheck {
     this.standby = standby;
     lessor
         .ttls()
-        .forEach(
-            (id, ttl) -> {
-              // The key of a lock or an election ends with its lease's id.
-              if (keys(lessor, id).anyMatch(key -> key.endsWith("/" + Long.toString(id, 16)))) {
-                locks.add(id);
-              }
-              if (locks.contains(id)
-                  || (ttl <= SESSION_TTL_SECONDS_MAX
-                      && !keys(lessor, id).allMatch(LeaseCheck::isOfApiServer))) {
-                expiries.put(id, Double.POSITIVE_INFINITY);
-              }
-            });
+        .forEach((id, ttl) -> {
+          // The key of a lock or an election ends with its lease's id.
+          if (keys(lessor, id).anyMatch(key -> key.endsWith("/" + Long.toString(id, 16)))) {
+            locks.add(id);
+          }
+          if (locks.contains(id)
+              || (ttl <= SESSION_TTL_SECONDS_MAX
+                  && !keys(lessor, id).allMatch(LeaseCheck::isOfApiServer))) {
+            expiries.put(id, Double.POSITIVE_INFINITY);
+          }
+        });
   }
 
   private static Stream<String> keys(Lessor lessor, long id) {

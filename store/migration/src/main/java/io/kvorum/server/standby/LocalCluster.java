@@ -143,12 +143,8 @@ public record LocalCluster(
 
   static List<LeaseGrantRequest> grants(Map<Long, Long> ttls) {
     return ttls.entrySet().stream()
-        .map(
-            lease ->
-                LeaseGrantRequest.newBuilder()
-                    .setID(lease.getKey())
-                    .setTTL(lease.getValue())
-                    .build())
+        .map(lease ->
+            LeaseGrantRequest.newBuilder().setID(lease.getKey()).setTTL(lease.getValue()).build())
         .toList();
   }
 

@@ -41,17 +41,16 @@ record LocalHistory(MvccStore store) implements KeyHistory {
 
   @Override
   public List<KeyValue> page(ByteString from, long revision) {
-    return read(
-        view -> {
-          List<KeyValue> page = new ArrayList<>();
-          Iterator<Record> records = view.scan(from.toByteArray(), new byte[1], revision);
-          for (long bytes = 0;
-              bytes < PAGE_BYTES && records.hasNext();
-              bytes += page.getLast().getSerializedSize()) {
-            page.add(pair(records.next()));
-          }
-          return page;
-        });
+    return read(view -> {
+      List<KeyValue> page = new ArrayList<>();
+      Iterator<Record> records = view.scan(from.toByteArray(), new byte[1], revision);
+      for (long bytes = 0;
+          bytes < PAGE_BYTES && records.hasNext();
+          bytes += page.getLast().getSerializedSize()) {
+        page.add(pair(records.next()));
+      }
+      return page;
+    });
   }
 
   long keyCount() {
@@ -63,23 +62,22 @@ record LocalHistory(MvccStore store) implements KeyHistory {
    * they made any other change.
    */
   Optional<Set<Long>> leasesEmptied(long after, long upTo) {
-    return read(
-        view -> {
-          Set<Long> leases = new HashSet<>();
-          view.changes(
-              after + 1,
-              0,
-              record -> {
-                if (record.main() > upTo) {
-                  return false;
-                }
-                Record deleted =
-                    record.tombstone() ? view.getAt(record.key(), record.main() - 1) : null;
-                leases.add(deleted == null ? 0 : deleted.lease());
-                return !leases.contains(0L);
-              });
-          return leases.contains(0L) ? Optional.empty() : Optional.of(leases);
-        });
+    return read(view -> {
+      Set<Long> leases = new HashSet<>();
+      view.changes(
+          after + 1,
+          0,
+          record -> {
+            if (record.main() > upTo) {
+              return false;
+            }
+            Record deleted =
+                record.tombstone() ? view.getAt(record.key(), record.main() - 1) : null;
+            leases.add(deleted == null ? 0 : deleted.lease());
+            return !leases.contains(0L);
+          });
+      return leases.contains(0L) ? Optional.empty() : Optional.of(leases);
+    });
   }
 
   static KeyValue pair(Record record) {

@@ -133,9 +133,8 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
   }
 
   private <Q, R> R call(MethodDescriptor<Q, R> method, Q request, Duration time) {
-    return use(
-        channel ->
-            Calls.join(Calls.unary(channel, method, request, time.toNanos(), MESSAGE_BYTES_MAX)));
+    return use(channel ->
+        Calls.join(Calls.unary(channel, method, request, time.toNanos(), MESSAGE_BYTES_MAX)));
   }
 
   /** As {@link Connection#call}. */
@@ -151,14 +150,10 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
   /** Returns the history id of a Kvorum cluster, or the empty string. */
   String historyId() {
     HistoryTracker history = new HistoryTracker();
-    use(
-        channel ->
-            Calls.join(
-                Calls.unary(
-                    history.track(channel),
-                    KVGrpc.getRangeMethod(),
-                    probe(0),
-                    callTime.toNanos())));
+    use(channel ->
+        Calls.join(
+            Calls.unary(
+                history.track(channel), KVGrpc.getRangeMethod(), probe(0), callTime.toNanos())));
     return history.id();
   }
 
@@ -313,14 +308,13 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
     List<R> responses = new ArrayList<>();
     for (List<Long> some : batches(ids)) {
       responses.addAll(
-          use(
-              channel ->
-                  some.stream()
-                      .map(id -> Calls.unary(channel, method, request.apply(id), time.toNanos()))
-                      .toList()
-                      .stream()
-                      .map(Calls::join)
-                      .toList()));
+          use(channel ->
+              some.stream()
+                  .map(id -> Calls.unary(channel, method, request.apply(id), time.toNanos()))
+                  .toList()
+                  .stream()
+                  .map(Calls::join)
+                  .toList()));
     }
     return responses;
   }

@@ -105,18 +105,17 @@ final class SeedPlan {
     // really happened there.
     long deletedAt = Math.max(floor - 1, store.revision() + 1);
     deletionsDue = floor > store.revision();
-    rows.forEach(
-        row -> {
-          long main = row.getPair().getModRevision();
-          if (main > deletedAt) {
-            addDeletions(deletedAt, sink);
-          } else if (main == deletedAt) {
-            nextSub = row.getSub() + 1;
-          }
-          if (main > store.revision()) {
-            sink.accept(row);
-          }
-        });
+    rows.forEach(row -> {
+      long main = row.getPair().getModRevision();
+      if (main > deletedAt) {
+        addDeletions(deletedAt, sink);
+      } else if (main == deletedAt) {
+        nextSub = row.getSub() + 1;
+      }
+      if (main > store.revision()) {
+        sink.accept(row);
+      }
+    });
     addDeletions(deletedAt, sink);
   }
 

@@ -42,12 +42,11 @@ final class SourceSession implements AutoCloseable {
 
   /** The caller still closes the connection. */
   static SourceSession open(RemoteCluster source) {
-    return source.use(
-        channel -> {
-          SourceSession session = new SourceSession(source, channel);
-          session.confirm();
-          return session;
-        });
+    return source.use(channel -> {
+      SourceSession session = new SourceSession(source, channel);
+      session.confirm();
+      return session;
+    });
   }
 
   RemoteCluster source() {

@@ -238,16 +238,15 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
     // Without a handler, the response to a cancelled call would throw.
     ((ServerCallStreamObserver<R>) observer).setOnCancelHandler(() -> {});
     try {
-      threads.execute(
-          () -> {
-            Status status = attempt(running, failure, task);
-            if (status.isOk()) {
-              observer.onNext(response.get());
-              observer.onCompleted();
-            } else {
-              observer.onError(status.asRuntimeException());
-            }
-          });
+      threads.execute(() -> {
+        Status status = attempt(running, failure, task);
+        if (status.isOk()) {
+          observer.onNext(response.get());
+          observer.onCompleted();
+        } else {
+          observer.onError(status.asRuntimeException());
+        }
+      });
     } catch (RejectedExecutionException stopping) {
       running.release();
       observer.onError(EtcdError.SERVER_STOPPED.exception());

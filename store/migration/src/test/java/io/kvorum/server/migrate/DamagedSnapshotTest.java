@@ -60,16 +60,15 @@ class DamagedSnapshotTest {
     int refused =
         Fuzz.of(300, List.of(Arrays.copyOf(sound, sound.length - SnapshotFile.DIGEST_BYTES)))
             .refusedWith(BoltFormatException.class, RefusedFileException.class)
-            .run(
-                damaged -> {
-                  Files.write(file, damaged);
-                  try (SnapshotFile pages = SnapshotFile.open(file)) {
-                    BoltReader reader = BoltReader.open(pages);
-                    for (String bucket : reader.buckets()) {
-                      reader.forEach(bucket, (key, value) -> {});
-                    }
-                  }
-                });
+            .run(damaged -> {
+              Files.write(file, damaged);
+              try (SnapshotFile pages = SnapshotFile.open(file)) {
+                BoltReader reader = BoltReader.open(pages);
+                for (String bucket : reader.buckets()) {
+                  reader.forEach(bucket, (key, value) -> {});
+                }
+              }
+            });
     assertThat(refused).isPositive();
   }
 
@@ -92,12 +91,11 @@ class DamagedSnapshotTest {
     int refused =
         Fuzz.of(30, List.of(value))
             .refusedWith(RefusedFileException.class)
-            .run(
-                damaged -> {
-                  try (SnapshotFile file = file(bucket, rows(key, damaged))) {
-                    EtcdState.read(BoltReader.open(file));
-                  }
-                });
+            .run(damaged -> {
+              try (SnapshotFile file = file(bucket, rows(key, damaged))) {
+                EtcdState.read(BoltReader.open(file));
+              }
+            });
     assertThat(refused).as(bucket).isPositive();
   }
 

@@ -165,84 +165,79 @@ final class EtcdWalPropertyTest {
 
   @Test
   void theLogIsReadAsItWasWrittenAlsoAfterOldFilesArePurged() throws IOException {
-    forAll(
-        (history, files, random) -> {
-          assertThat(read()).isEqualTo(history.content());
-          for (Path purged : files.subList(0, history.firstNeededFile)) {
-            Files.delete(purged);
-          }
-          assertThat(read()).isEqualTo(history.content());
-        });
+    forAll((history, files, random) -> {
+      assertThat(read()).isEqualTo(history.content());
+      for (Path purged : files.subList(0, history.firstNeededFile)) {
+        Files.delete(purged);
+      }
+      assertThat(read()).isEqualTo(history.content());
+    });
   }
 
   @Test
   void aTornWriteLosesOnlyTheRecordsThatItTouches() throws IOException {
-    forAll(
-        (history, files, random) -> {
-          byte[] whole = Files.readAllBytes(files.getLast());
-          int first = Math.ceilDiv(history.afterRecord.firstKey(), SECTOR) * SECTOR;
-          for (int cut = first; cut < history.writer.position(); cut += SECTOR) {
-            byte[] kept = Arrays.copyOf(whole, cut);
-            Files.write(
-                files.getLast(), random.nextBoolean() ? kept : Arrays.copyOf(kept, whole.length));
-            assertThat(read()).isEqualTo(history.afterRecord.floorEntry(cut).getValue());
-          }
-        });
+    forAll((history, files, random) -> {
+      byte[] whole = Files.readAllBytes(files.getLast());
+      int first = Math.ceilDiv(history.afterRecord.firstKey(), SECTOR) * SECTOR;
+      for (int cut = first; cut < history.writer.position(); cut += SECTOR) {
+        byte[] kept = Arrays.copyOf(whole, cut);
+        Files.write(
+            files.getLast(), random.nextBoolean() ? kept : Arrays.copyOf(kept, whole.length));
+        assertThat(read()).isEqualTo(history.afterRecord.floorEntry(cut).getValue());
+      }
+    });
   }
 
   @Test
   void aFlippedBitIsRefusedOrChangesNothing() throws IOException {
-    forAll(
-        (history, files, random) -> {
-          for (int flip = 0; flip < 20; flip++) {
-            Path file = files.get(random.nextInt(files.size()));
-            byte[] bytes = Files.readAllBytes(file);
-            // Half of the flips hit the beginning of a record, which the checksum does not cover.
-            List<Integer> starts = List.copyOf(history.afterRecord.keySet());
-            int at =
-                file.equals(files.getLast()) && random.nextBoolean()
-                    ? starts.get(random.nextInt(starts.size() - 1)) + random.nextInt(16)
-                    : random.nextInt(
-                        file.equals(files.getLast()) ? history.writer.position() : bytes.length);
-            byte[] damaged = bytes.clone();
-            damaged[at] ^= (byte) (1 << random.nextInt(8));
-            Files.write(file, damaged);
-            try {
-              assertThat(read()).as("byte %d of %s", at, file).isEqualTo(history.content());
-            } catch (RefusedFileException refused) {
-              assertThat(refused).hasMessageContaining("is damaged");
-            }
-            Files.write(file, bytes);
-          }
-        });
+    forAll((history, files, random) -> {
+      for (int flip = 0; flip < 20; flip++) {
+        Path file = files.get(random.nextInt(files.size()));
+        byte[] bytes = Files.readAllBytes(file);
+        // Half of the flips hit the beginning of a record, which the checksum does not cover.
+        List<Integer> starts = List.copyOf(history.afterRecord.keySet());
+        int at =
+            file.equals(files.getLast()) && random.nextBoolean()
+                ? starts.get(random.nextInt(starts.size() - 1)) + random.nextInt(16)
+                : random.nextInt(
+                    file.equals(files.getLast()) ? history.writer.position() : bytes.length);
+        byte[] damaged = bytes.clone();
+        damaged[at] ^= (byte) (1 << random.nextInt(8));
+        Files.write(file, damaged);
+        try {
+          assertThat(read()).as("byte %d of %s", at, file).isEqualTo(history.content());
+        } catch (RefusedFileException refused) {
+          assertThat(refused).hasMessageContaining("is damaged");
+        }
+        Files.write(file, bytes);
+      }
+    });
   }
 
   @Test
   void aLostSectorWithRecordsAfterItIsRefused() throws IOException {
-    forAll(
-        (history, files, random) -> {
-          byte[] whole = Files.readAllBytes(files.getLast());
-          for (int lost = 0; lost + SECTOR < history.writer.position(); lost += SECTOR) {
-            byte[] damaged = whole.clone();
-            Arrays.fill(damaged, lost, lost + SECTOR, (byte) 0);
-            Files.write(files.getLast(), damaged);
-            assertThatThrownBy(this::read).hasMessageContaining("is damaged at byte");
-          }
-        });
+    forAll((history, files, random) -> {
+      byte[] whole = Files.readAllBytes(files.getLast());
+      for (int lost = 0; lost + SECTOR < history.writer.position(); lost += SECTOR) {
+        byte[] damaged = whole.clone();
+        Arrays.fill(damaged, lost, lost + SECTOR, (byte) 0);
+        Files.write(files.getLast(), damaged);
+        assertThatThrownBy(this::read).hasMessageContaining("is damaged at byte");
+      }
+    });
   }
 
   @Test
   void aMissingOrShortenedFileInTheMiddleIsRefused() throws IOException {
-    forAll(
-        (history, files, random) -> {
-          if (files.size() > 2) {
-            Path file = files.get(random.nextInt(1, files.size() - 1));
-            byte[] bytes = Files.readAllBytes(file);
-            Files.write(file, Arrays.copyOf(bytes, random.nextInt(bytes.length / 8) * 8));
-            assertThatThrownBy(this::read).hasMessageContaining("is damaged at byte");
-            Files.delete(file);
-            assertThatThrownBy(this::read).hasMessageContaining("is missing");
-          }
-        });
+    forAll((history, files, random) -> {
+      if (files.size() > 2) {
+        Path file = files.get(random.nextInt(1, files.size() - 1));
+        byte[] bytes = Files.readAllBytes(file);
+        Files.write(file, Arrays.copyOf(bytes, random.nextInt(bytes.length / 8) * 8));
+        assertThatThrownBy(this::read).hasMessageContaining("is damaged at byte");
+        Files.delete(file);
+        assertThatThrownBy(this::read).hasMessageContaining("is missing");
+      }
+    });
   }
 }

@@ -131,14 +131,13 @@ class SeedPlanTest {
     List<SourceRow> rows() {
       List<SourceRow> rows = new ArrayList<>();
       try (ReadView view = log.store.view()) {
-        view.history(
-            record ->
-                rows.add(
-                    SourceRow.newBuilder()
-                        .setPair(LocalHistory.pair(record))
-                        .setDelete(record.tombstone())
-                        .setSub((int) record.sub())
-                        .build()));
+        view.history(record ->
+            rows.add(
+                SourceRow.newBuilder()
+                    .setPair(LocalHistory.pair(record))
+                    .setDelete(record.tombstone())
+                    .setSub((int) record.sub())
+                    .build()));
       }
       return rows;
     }

@@ -177,10 +177,8 @@ final class ReadOnlySegment {
   void forEachLostPut(Consumer<ReadOnlyRevisionLog.LostPut> visitor) {
     damaged.stream()
         .filter(position -> position < count() && !table.tombstone(position))
-        .mapToObj(
-            position ->
-                new ReadOnlyRevisionLog.LostPut(
-                    path, record(position), version(position).isPresent()))
+        .mapToObj(position ->
+            new ReadOnlyRevisionLog.LostPut(path, record(position), version(position).isPresent()))
         .forEach(visitor);
   }
 

@@ -97,10 +97,9 @@ public final class StoreDirectory {
 
   private static List<Path> segmentFiles(Path directory) throws IOException {
     return CheckedFiles.list(directory).stream()
-        .filter(
-            file ->
-                Stream.of(FileNames.DATA, FileNames.SIDE)
-                    .anyMatch(file.getFileName().toString()::contains))
+        .filter(file ->
+            Stream.of(FileNames.DATA, FileNames.SIDE)
+                .anyMatch(file.getFileName().toString()::contains))
         .toList();
   }
 

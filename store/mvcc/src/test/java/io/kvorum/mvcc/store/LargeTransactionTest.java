@@ -54,14 +54,13 @@ class LargeTransactionTest {
       fill(store, 0);
       List<String> deleted = new ArrayList<>();
       WriteTxn txn =
-          store.begin(
-              change -> {
-                assertThat(change.sub()).isEqualTo(deleted.size());
-                deleted.add(new String(change.key(), UTF_8));
-                if (change.sub() % 700 == 0) {
-                  assertLiveKeys(store, KEYS);
-                }
-              });
+          store.begin(change -> {
+            assertThat(change.sub()).isEqualTo(deleted.size());
+            deleted.add(new String(change.key(), UTF_8));
+            if (change.sub() % 700 == 0) {
+              assertLiveKeys(store, KEYS);
+            }
+          });
       assertThat(txn.deleteRange(ALL, ALL)).isEqualTo(KEYS);
       assertThat(txn.end()).isEmpty();
       assertThat(deleted)

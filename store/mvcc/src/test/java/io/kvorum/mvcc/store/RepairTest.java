@@ -171,17 +171,16 @@ class RepairTest {
   private void writeMixed(Random random, int transactions) {
     for (int i = 0; i < transactions; i++) {
       long seed = random.nextLong();
-      write(
-          txn -> {
-            Random same = new Random(seed);
-            for (int change = 0, key = same.nextInt(30); change <= seed % 3; change++, key++) {
-              if (same.nextInt(4) == 0) {
-                txn.deleteRange(bytes("key" + key), null);
-              } else {
-                txn.put(bytes("key" + key), new byte[same.nextInt(3) * 700], same.nextInt(3));
-              }
-            }
-          });
+      write(txn -> {
+        Random same = new Random(seed);
+        for (int change = 0, key = same.nextInt(30); change <= seed % 3; change++, key++) {
+          if (same.nextInt(4) == 0) {
+            txn.deleteRange(bytes("key" + key), null);
+          } else {
+            txn.put(bytes("key" + key), new byte[same.nextInt(3) * 700], same.nextInt(3));
+          }
+        }
+      });
     }
   }
 
@@ -491,13 +490,12 @@ class RepairTest {
 
   /** The manifest keeps a replaced segment until the checkpoint that the store asks for. */
   private void checkpointUntilRepaired() throws Exception {
-    await(
-        () -> {
-          if (store.wantsCheckpoint()) {
-            checkpoint(store);
-          }
-          return store.damage().isEmpty();
-        });
+    await(() -> {
+      if (store.wantsCheckpoint()) {
+        checkpoint(store);
+      }
+      return store.damage().isEmpty();
+    });
   }
 
   @Test

@@ -118,12 +118,11 @@ class SnapshotHistoriesTest {
   }
 
   private void write(Consumer<WriteTxn> changes) {
-    append(
-        store -> {
-          WriteTxn txn = store.begin();
-          changes.accept(txn);
-          txn.end();
-        });
+    append(store -> {
+      WriteTxn txn = store.begin();
+      changes.accept(txn);
+      txn.end();
+    });
   }
 
   private void put(String key) {
@@ -142,11 +141,10 @@ class SnapshotHistoriesTest {
     } else if (kind < 7) {
       write(txn -> txn.deleteRange(key, new byte[0]));
     } else if (kind < 10) {
-      write(
-          txn -> {
-            txn.put(key, value, lease);
-            txn.put(other, value, 0);
-          });
+      write(txn -> {
+        txn.put(key, value, lease);
+        txn.put(other, value, 0);
+      });
     } else {
       write(txn -> txn.put(key, value, lease));
     }

@@ -39,9 +39,8 @@ final class PlantedFault {
 
   private static void removeMethod(Path library) throws IOException {
     ClassTransform removal =
-        ClassTransform.dropping(
-            element ->
-                element instanceof MethodModel method && method.methodName().equalsString(METHOD));
+        ClassTransform.dropping(element ->
+            element instanceof MethodModel method && method.methodName().equalsString(METHOD));
     try (FileSystem jar = FileSystems.newFileSystem(library)) {
       Path file = jar.getPath(CLASS);
       Files.write(file, ClassFile.of().transformClass(ClassFile.of().parse(file), removal));

@@ -104,13 +104,12 @@ public final class Recorder {
 
   private static Class<?> caller() {
     return StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
-        .walk(
-            frames ->
-                frames
-                    .<Class<?>>map(StackWalker.StackFrame::getDeclaringClass)
-                    .filter(type -> !isIn(GO_BETWEENS, type))
-                    .findFirst()
-                    .orElse(Object.class));
+        .walk(frames ->
+            frames
+                .<Class<?>>map(StackWalker.StackFrame::getDeclaringClass)
+                .filter(type -> !isIn(GO_BETWEENS, type))
+                .findFirst()
+                .orElse(Object.class));
   }
 
   private static boolean isIn(List<String> prefixes, Class<?> type) {

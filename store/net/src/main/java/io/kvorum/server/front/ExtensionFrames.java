@@ -164,11 +164,10 @@ public final class ExtensionFrames {
     sending = !last.isDone();
     if (sending) {
       var _ =
-          last.addListener(
-              _ -> {
-                sending = false;
-                readyAgain.run();
-              });
+          last.addListener(_ -> {
+            sending = false;
+            readyAgain.run();
+          });
     }
   }
 

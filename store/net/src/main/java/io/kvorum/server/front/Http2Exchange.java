@@ -60,18 +60,17 @@ final class Http2Exchange implements HttpHandler.Responder, HttpHandler.Stream {
 
   @Override
   public void respond(HttpResponse response) {
-    inLoop(
-        () -> {
-          boolean body = !headOnly && response.body().length > 0;
-          Http2Headers headers =
-              headers(response.status(), response.headers())
-                  .setInt(HttpHeaderNames.CONTENT_LENGTH, response.body().length);
-          writeHeaders(headers, !body);
-          if (body) {
-            writeData(Unpooled.wrappedBuffer(response.body()), true);
-          }
-          finish();
-        });
+    inLoop(() -> {
+      boolean body = !headOnly && response.body().length > 0;
+      Http2Headers headers =
+          headers(response.status(), response.headers())
+              .setInt(HttpHeaderNames.CONTENT_LENGTH, response.body().length);
+      writeHeaders(headers, !body);
+      if (body) {
+        writeData(Unpooled.wrappedBuffer(response.body()), true);
+      }
+      finish();
+    });
   }
 
   /** Responds with status 500 after a handler has thrown an exception. */
@@ -121,16 +120,14 @@ final class Http2Exchange implements HttpHandler.Responder, HttpHandler.Stream {
       release();
       return;
     }
-    written.addListener(
-        taken -> {
-          release();
-          Http2Stream open = connection.connection().stream(stream);
-          if (open != null && open.state() == Http2Stream.State.HALF_CLOSED_LOCAL) {
-            connection.resetStream(
-                context, stream, Http2Error.NO_ERROR.code(), context.newPromise());
-            connection.flush(context);
-          }
-        });
+    written.addListener(taken -> {
+      release();
+      Http2Stream open = connection.connection().stream(stream);
+      if (open != null && open.state() == Http2Stream.State.HALF_CLOSED_LOCAL) {
+        connection.resetStream(context, stream, Http2Error.NO_ERROR.code(), context.newPromise());
+        connection.flush(context);
+      }
+    });
   }
 
   @Override
@@ -165,38 +162,34 @@ final class Http2Exchange implements HttpHandler.Responder, HttpHandler.Stream {
   /** Runs the action when the previous write has completed. */
   @Override
   public void whenWritable(Runnable action) {
-    inLoop(
-        () -> {
-          if (isOpen()) {
-            written.addListener(
-                taken -> {
-                  if (taken.isSuccess()) {
-                    action.run();
-                  }
-                });
+    inLoop(() -> {
+      if (isOpen()) {
+        written.addListener(taken -> {
+          if (taken.isSuccess()) {
+            action.run();
           }
         });
+      }
+    });
   }
 
   @Override
   public void end() {
-    inLoop(
-        () -> {
-          writeData(Unpooled.EMPTY_BUFFER, true);
-          finish();
-        });
+    inLoop(() -> {
+      writeData(Unpooled.EMPTY_BUFFER, true);
+      finish();
+    });
   }
 
   @Override
   public void onGone(Runnable action) {
-    inLoop(
-        () -> {
-          if (gone && !complete) {
-            action.run();
-          } else {
-            onGone = action;
-          }
-        });
+    inLoop(() -> {
+      if (gone && !complete) {
+        action.run();
+      } else {
+        onGone = action;
+      }
+    });
   }
 
   /** Called when the stream or its connection has closed. */

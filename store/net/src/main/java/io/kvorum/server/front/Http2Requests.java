@@ -305,14 +305,13 @@ final class Http2Requests extends Http2FrameListenerDecorator {
     if (sent.authority() != null) {
       headers.put("host", sent.authority().toString());
     }
-    sent.forEach(
-        header -> {
-          String name = header.getKey().toString();
-          String value = header.getValue().toString();
-          // Clients may send each cookie in a header of its own (RFC 9113, 8.2.3).
-          headers.merge(
-              name, value, (first, next) -> name.equals("cookie") ? first + "; " + next : next);
-        });
+    sent.forEach(header -> {
+      String name = header.getKey().toString();
+      String value = header.getValue().toString();
+      // Clients may send each cookie in a header of its own (RFC 9113, 8.2.3).
+      headers.merge(
+          name, value, (first, next) -> name.equals("cookie") ? first + "; " + next : next);
+    });
     // HTTP/2 has no Upgrade header.
     headers.remove("upgrade");
     RequestTarget uri = RequestTarget.parse(sent.path().toString());

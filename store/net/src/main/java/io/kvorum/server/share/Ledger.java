@@ -101,12 +101,11 @@ public final class Ledger {
         () ->
             use.get().entrySet().stream()
                 .filter(held -> held.getValue() > 0)
-                .map(
-                    held ->
-                        resource
-                            .holding(held.getValue(), limit, 0)
-                            .setClient(held.getKey().toProto())
-                            .build()));
+                .map(held ->
+                    resource
+                        .holding(held.getValue(), limit, 0)
+                        .setClient(held.getKey().toProto())
+                        .build()));
   }
 
   /** Returns who holds what, in no order. */

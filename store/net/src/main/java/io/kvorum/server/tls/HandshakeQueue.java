@@ -82,16 +82,14 @@ final class HandshakeQueue {
       this.channel = channel;
       handler = new SslHandler(engine, this);
       handler.setHandshakeTimeoutMillis(0);
-      handler.setCumulator(
-          (allocator, held, more) -> {
-            if (waiting && held.readableBytes() > WAITING_BYTES_MAX) {
-              channel
-                  .eventLoop()
-                  .execute(
-                      () -> fail("the client sent too much data before the server's response"));
-            }
-            return ByteToMessageDecoder.MERGE_CUMULATOR.cumulate(allocator, held, more);
-          });
+      handler.setCumulator((allocator, held, more) -> {
+        if (waiting && held.readableBytes() > WAITING_BYTES_MAX) {
+          channel
+              .eventLoop()
+              .execute(() -> fail("the client sent too much data before the server's response"));
+        }
+        return ByteToMessageDecoder.MERGE_CUMULATOR.cumulate(allocator, held, more);
+      });
       startTimeout(timeout.toNanos());
       handler.handshakeFuture().addListener(_ -> timer.cancel(false));
       channel.closeFuture().addListener(_ -> workers.remove(step));

@@ -179,10 +179,9 @@ class RequestLimitsTest {
     List<io.grpc.Context.CancellableContext> calls = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
       io.grpc.Context.CancellableContext call = io.grpc.Context.current().withCancellation();
-      call.run(
-          () ->
-              KVGrpc.newFutureStub(channel)
-                  .deleteRange(DeleteRangeRequest.newBuilder().setKey(bytes(LARGE)).build()));
+      call.run(() ->
+          KVGrpc.newFutureStub(channel)
+              .deleteRange(DeleteRangeRequest.newBuilder().setKey(bytes(LARGE)).build()));
       calls.add(call);
     }
     awaitHeld(3 * (LARGE + 4));
@@ -331,12 +330,11 @@ class RequestLimitsTest {
   }
 
   private static void tellSizes(HttpHandler.WebSocket socket) {
-    socket.receive(
-        message -> {
-          byte[] size = Integer.toString(message.length).getBytes(StandardCharsets.US_ASCII);
-          socket.stream(200, Map.of()).write(size);
-          tellSizes(socket);
-        });
+    socket.receive(message -> {
+      byte[] size = Integer.toString(message.length).getBytes(StandardCharsets.US_ASCII);
+      socket.stream(200, Map.of()).write(size);
+      tellSizes(socket);
+    });
   }
 
   private Socket webSocket(String path) throws IOException {

@@ -91,11 +91,10 @@ class HandshakeQueueTest {
               tls.getSocketFactory().createSocket(client, "server", client.getLocalPort(), true);
       socket.setSSLParameters(alpn);
       FutureTask<Socket> done =
-          new FutureTask<>(
-              () -> {
-                socket.startHandshake();
-                return socket;
-              });
+          new FutureTask<>(() -> {
+            socket.startHandshake();
+            return socket;
+          });
       Thread.startVirtualThread(done);
       read.get();
       return done;
@@ -114,12 +113,11 @@ class HandshakeQueueTest {
             SSLEngine engine = tls.createSSLEngine();
             engine.setUseClientMode(false);
             engine.setNeedClientAuth(true);
-            engine.setHandshakeApplicationProtocolSelector(
-                (_, offered) -> {
-                  connection.begun.complete(null);
-                  permits.acquireUninterruptibly();
-                  return offered.getFirst();
-                });
+            engine.setHandshakeApplicationProtocolSelector((_, offered) -> {
+              connection.begun.complete(null);
+              permits.acquireUninterruptibly();
+              return offered.getFirst();
+            });
             channel.pipeline().addLast(queue.handler(channel, engine), connection);
             accepted.add(connection);
           }
@@ -212,11 +210,10 @@ class HandshakeQueueTest {
     connect().hello().begun.get();
     Connection sender = connect().hello();
     Thread.startVirtualThread(
-        new FutureTask<>(
-            () -> {
-              sender.client.getOutputStream().write(new byte[1 << 20]);
-              return null;
-            }));
+        new FutureTask<>(() -> {
+          sender.client.getOutputStream().write(new byte[1 << 20]);
+          return null;
+        }));
     assertThat(sender.result.get()).contains("too much data");
   }
 

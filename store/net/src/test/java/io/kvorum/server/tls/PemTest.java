@@ -82,10 +82,9 @@ class PemTest {
 
   @Test
   void aBlockThatIsNotBase64IsCalledDamaged() {
-    assertThatThrownBy(
-            () ->
-                new PemFile("f", ascii("-----BEGIN CERTIFICATE-----\nA\n-----END CERTIFICATE-----"))
-                    .certificates())
+    assertThatThrownBy(() ->
+            new PemFile("f", ascii("-----BEGIN CERTIFICATE-----\nA\n-----END CERTIFICATE-----"))
+                .certificates())
         .hasMessageEndingWith("[damaged CERTIFICATE]");
   }
 

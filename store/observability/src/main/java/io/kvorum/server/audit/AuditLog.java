@@ -283,15 +283,14 @@ final class AuditLog implements MetricSource, AutoCloseable {
   private synchronized List<Fields> takeSummaries() {
     List<Fields> summaries = new ArrayList<>();
     if (summaryDue || closed) {
-      unwrittenRefusals.forEach(
-          (client, count) ->
-              summaries.add(
-                  new Fields()
-                      .text("method", "AuditRefusalsDropped")
-                      .text("user", client.user())
-                      .text("address", client.address())
-                      .text("result", "refused")
-                      .number("count", count)));
+      unwrittenRefusals.forEach((client, count) ->
+          summaries.add(
+              new Fields()
+                  .text("method", "AuditRefusalsDropped")
+                  .text("user", client.user())
+                  .text("address", client.address())
+                  .text("result", "refused")
+                  .number("count", count)));
       unwrittenRefusals.clear();
       summaryDue = false;
     }

@@ -55,11 +55,10 @@ public final class JsonParsing implements Gateway.Parsing {
     @Override
     public void start(Ticket ticket) {
       try {
-        admission.programs.execute(
-            () -> {
-              parse.run();
-              admission.finish(ticket, bytes, false);
-            });
+        admission.programs.execute(() -> {
+          parse.run();
+          admission.finish(ticket, bytes, false);
+        });
       } catch (RejectedExecutionException stopping) {
         // The ports close next, and the request's connection with them.
       }

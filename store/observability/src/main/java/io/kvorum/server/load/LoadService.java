@@ -173,20 +173,19 @@ public final class LoadService implements BindableService {
       observer.onError(EtcdError.TOO_MANY_REQUESTS.exception());
       return;
     }
-    threads.execute(
-        () -> {
-          T response;
-          try {
-            response = report.get();
-          } catch (RuntimeException failed) {
-            observer.onError(failed);
-            return;
-          } finally {
-            turns.release();
-          }
-          observer.onNext(response);
-          observer.onCompleted();
-        });
+    threads.execute(() -> {
+      T response;
+      try {
+        response = report.get();
+      } catch (RuntimeException failed) {
+        observer.onError(failed);
+        return;
+      } finally {
+        turns.release();
+      }
+      observer.onNext(response);
+      observer.onCompleted();
+    });
   }
 
   private TopResponse clusterLoad(
@@ -204,17 +203,16 @@ public final class LoadService implements BindableService {
     own.complete(ownLoad(ask));
     LoadSummary summary = new LoadSummary();
     List<LoadSource> sources = new ArrayList<>();
-    asked.forEach(
-        (member, load) -> {
-          LoadSource.Builder source =
-              LoadSource.newBuilder().setMemberId(member.id()).setName(member.name());
-          try {
-            summary.add(member.id(), await(load, deadline - System.nanoTime()));
-          } catch (StatusRuntimeException failed) {
-            source.setError(reason(failed.getStatus()));
-          }
-          sources.add(source.build());
-        });
+    asked.forEach((member, load) -> {
+      LoadSource.Builder source =
+          LoadSource.newBuilder().setMemberId(member.id()).setName(member.name());
+      try {
+        summary.add(member.id(), await(load, deadline - System.nanoTime()));
+      } catch (StatusRuntimeException failed) {
+        source.setError(reason(failed.getStatus()));
+      }
+      sources.add(source.build());
+    });
     return summary
         .toResponse(order, ask.getLimit())
         .setHeader(kernel.header())
@@ -238,10 +236,8 @@ public final class LoadService implements BindableService {
             meter
                 .ledger
                 .holdings()
-                .filter(
-                    holding ->
-                        ask.getUser().isEmpty()
-                            || holding.getClient().getUser().equals(ask.getUser()))
+                .filter(holding ->
+                    ask.getUser().isEmpty() || holding.getClient().getUser().equals(ask.getUser()))
                 .sorted(LoadSummary.FULLEST_FIRST)
                 .limit(ask.getLimit())
                 .toList())

@@ -84,16 +84,15 @@ final class LoadSummary {
     return groups.entrySet().stream()
         .sorted(Comparator.comparingDouble(group -> -group.getValue().size(order)))
         .limit(limit)
-        .map(
-            group ->
-                group
-                    .getValue()
-                    .toRow()
-                    .setClient(group.getKey().client)
-                    .setMethod(group.getKey().method)
-                    .setPrefix(group.getKey().prefix)
-                    .setOther(group.getKey().other)
-                    .build())
+        .map(group ->
+            group
+                .getValue()
+                .toRow()
+                .setClient(group.getKey().client)
+                .setMethod(group.getKey().method)
+                .setPrefix(group.getKey().prefix)
+                .setOther(group.getKey().other)
+                .build())
         .toList();
   }
 

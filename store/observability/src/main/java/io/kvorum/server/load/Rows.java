@@ -39,12 +39,11 @@ final class Rows {
 
   /** Adds the rows of one user, or all rows if the user is empty. */
   void addAll(Rows more, String user) {
-    more.rows.forEach(
-        (key, counts) -> {
-          if (user.isEmpty() || key.client().user().equals(user)) {
-            at(key, true).add(counts);
-          }
-        });
+    more.rows.forEach((key, counts) -> {
+      if (user.isEmpty() || key.client().user().equals(user)) {
+        at(key, true).add(counts);
+      }
+    });
   }
 
   /** Returns a smaller set, in which the heaviest rows keep their detail. */

@@ -133,9 +133,8 @@ record CollectorSettings(
 
   private static Map<String, String> parseHeaders(String text) {
     Map<String, String> headers = OtelVariables.pairs(text);
-    headers.forEach(
-        (name, value) ->
-            checkArgument(HEADER_NAME.matcher(name).matches() && value.matches("[ -~]*")));
+    headers.forEach((name, value) ->
+        checkArgument(HEADER_NAME.matcher(name).matches() && value.matches("[ -~]*")));
     return headers;
   }
 

@@ -181,14 +181,13 @@ public final class QuotasService extends QuotasGrpc.QuotasImplBase {
 
   private void handOver(StreamObserver<?> observer, Runnable step) {
     try {
-      readers.execute(
-          () -> {
-            try {
-              step.run();
-            } catch (StoreClosedException stopping) {
-              observer.onError(EtcdError.SERVER_STOPPED.exception());
-            }
-          });
+      readers.execute(() -> {
+        try {
+          step.run();
+        } catch (StoreClosedException stopping) {
+          observer.onError(EtcdError.SERVER_STOPPED.exception());
+        }
+      });
     } catch (RejectedExecutionException full) {
       observer.onError(EtcdError.TOO_MANY_REQUESTS.exception());
     }

@@ -41,14 +41,13 @@ public final class UsageService extends UsageGrpc.UsageImplBase {
     Context call = Context.current();
     try {
       UsageQuery query = UsageQuery.of(request);
-      walker.execute(
-          () -> {
-            if (call.isCancelled()) {
-              observer.onError(EtcdError.REQUEST_CANCELLED.exception());
-            } else {
-              respond(query, caller, observer);
-            }
-          });
+      walker.execute(() -> {
+        if (call.isCancelled()) {
+          observer.onError(EtcdError.REQUEST_CANCELLED.exception());
+        } else {
+          respond(query, caller, observer);
+        }
+      });
     } catch (IllegalArgumentException invalid) {
       observer.onError(
           Status.INVALID_ARGUMENT.withDescription(invalid.getMessage()).asRuntimeException());

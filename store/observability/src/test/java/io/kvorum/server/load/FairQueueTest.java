@@ -98,12 +98,11 @@ class FairQueueTest {
   @Test
   void aProbeEverySecondSlowsNobody() {
     assertThat(
-            listsInTenSeconds(
-                millis -> {
-                  if (millis % 1_000 == 0) {
-                    serve("probe");
-                  }
-                }))
+            listsInTenSeconds(millis -> {
+              if (millis % 1_000 == 0) {
+                serve("probe");
+              }
+            }))
         .isEqualTo(10_000);
   }
 
@@ -156,10 +155,9 @@ class FairQueueTest {
     serve("quiet");
     long[] delays =
         LongStream.range(0, 1_000)
-            .map(
-                _ ->
-                    queue.delayNanos(
-                        Client.ofUser("flood"), Expense.REFUSAL, Expense.REFUSAL.nanos, now))
+            .map(_ ->
+                queue.delayNanos(
+                    Client.ofUser("flood"), Expense.REFUSAL, Expense.REFUSAL.nanos, now))
             .toArray();
     assertThat(delays[90]).isZero();
     assertThat(delays[999]).isEqualTo(3 * SECOND);

@@ -40,15 +40,14 @@ class UsageTreeTest {
 
   private KeySizes index() {
     IndexBuilder builder = new IndexBuilder(-1, DropSink.NONE);
-    keys.forEach(
-        (key, size) -> {
-          if (size.historyBytes() > 0) {
-            builder.add(bytes(key), 2, 0, size.keys() == 0, (int) size.historyBytes());
-          }
-          if (size.keys() > 0) {
-            builder.add(bytes(key), 3, 0, false, (int) size.liveBytes());
-          }
-        });
+    keys.forEach((key, size) -> {
+      if (size.historyBytes() > 0) {
+        builder.add(bytes(key), 2, 0, size.keys() == 0, (int) size.historyBytes());
+      }
+      if (size.keys() > 0) {
+        builder.add(bytes(key), 3, 0, false, (int) size.liveBytes());
+      }
+    });
     return builder.build().current().sizes();
   }
 
@@ -125,13 +124,12 @@ class UsageTreeTest {
     }
     List<List<String>> sorted = new ArrayList<>(groups.values());
     sorted.sort(
-        Comparator.comparingLong(
-            group ->
-                switch (request.getOrder()) {
-                  case BYTES -> -sum(group).totalBytes();
-                  case KEYS -> -sum(group).keys();
-                  case NAME, UNRECOGNIZED -> 0;
-                }));
+        Comparator.comparingLong(group ->
+            switch (request.getOrder()) {
+              case BYTES -> -sum(group).totalBytes();
+              case KEYS -> -sum(group).keys();
+              case NAME, UNRECOGNIZED -> 0;
+            }));
     List<String> omitted = new ArrayList<>();
     for (List<String> group : sorted) {
       String first = group.getFirst();

@@ -33,15 +33,14 @@ final class WalReader implements Executor {
 
   @Override
   public void execute(Runnable read) {
-    threads.execute(
-        () -> {
-          began();
-          try {
-            read.run();
-          } finally {
-            ended();
-          }
-        });
+    threads.execute(() -> {
+      began();
+      try {
+        read.run();
+      } finally {
+        ended();
+      }
+    });
   }
 
   private synchronized void began() {

@@ -66,14 +66,13 @@ final class DamagingDisk implements Disk {
   /** Returns the files as they are now, for a process that starts after this one was killed. */
   DamagingDisk afterKill() {
     DamagingDisk after = new DamagingDisk();
-    files.forEach(
-        (path, content) -> {
-          Content copy = new Content();
-          copy.bytes = content.bytes.clone();
-          copy.forced = content.forced;
-          copy.badBlockAt = content.badBlockAt;
-          after.files.put(path, copy);
-        });
+    files.forEach((path, content) -> {
+      Content copy = new Content();
+      copy.bytes = content.bytes.clone();
+      copy.forced = content.forced;
+      copy.badBlockAt = content.badBlockAt;
+      after.files.put(path, copy);
+    });
     return after;
   }
 

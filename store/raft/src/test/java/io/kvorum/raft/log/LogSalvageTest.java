@@ -34,87 +34,84 @@ class LogSalvageTest {
 
   @Test
   void aKilledLogKeepsItsVoteAndTheTermOfEachEntryWhateverIsDamaged() throws IOException {
-    forEachSeed(
-        random -> {
-          for (int round = 0; round < 3; round++) {
-            writeAndKill(random);
-            disk.damageAny(WAL, random);
-            try (SegmentedLog log = open()) {
-              assertThat(log.lostTerm()).isZero();
-              assertVote(log);
-              assertThat(log.lastIndex()).isEqualTo(written.size());
-              assertNothingWrong(log);
-            }
-          }
-        });
+    forEachSeed(random -> {
+      for (int round = 0; round < 3; round++) {
+        writeAndKill(random);
+        disk.damageAny(WAL, random);
+        try (SegmentedLog log = open()) {
+          assertThat(log.lostTerm()).isZero();
+          assertVote(log);
+          assertThat(log.lastIndex()).isEqualTo(written.size());
+          assertNothingWrong(log);
+        }
+      }
+    });
   }
 
   @Test
   void afterAPowerFailureTheLogIsWholeOrKnowsThatItsEndIsLost() throws IOException {
     int[] lostEnds = {0};
-    forEachSeed(
-        random -> {
-          writeAndKill(random);
-          disk.loseUnforcedWrites(COPY);
-          bootId++;
-          // A damaged record at the very end cannot be told from a torn write.
-          disk.damageFileAsAWhole(WAL, random);
-          try (SegmentedLog log = open()) {
-            assertNothingWrong(log);
-            if (log.lostTerm() == 0) {
-              assertVote(log);
-              assertThat(log.lastIndex()).isEqualTo(written.size());
-              return;
-            }
-            lostEnds[0]++;
-            assertThat(log.lostTerm()).isEqualTo(written.getLast().term());
-            assertThat(log.hardState().term()).isGreaterThan(state.term());
-            if (random.nextBoolean()) {
-              checkpoint = log.lastIndex();
-              log.reset(checkpoint, log.term(checkpoint));
-            }
-            assertThat(log.damage()).isPresent();
-          }
-          try (SegmentedLog log = open()) {
-            assertThat(log.damage()).isPresent();
-            assertThat(log.lostTerm()).isEqualTo(written.getLast().term());
-            long next = log.lastIndex() + 1;
-            log.append(null, entries(log.hardState().term(), next, next, 10));
-            log.sync();
-            assertThat(log.lostTerm()).isZero();
-            log.dropDamaged(next);
-            assertThat(log.damage()).isEmpty();
-          }
-        });
+    forEachSeed(random -> {
+      writeAndKill(random);
+      disk.loseUnforcedWrites(COPY);
+      bootId++;
+      // A damaged record at the very end cannot be told from a torn write.
+      disk.damageFileAsAWhole(WAL, random);
+      try (SegmentedLog log = open()) {
+        assertNothingWrong(log);
+        if (log.lostTerm() == 0) {
+          assertVote(log);
+          assertThat(log.lastIndex()).isEqualTo(written.size());
+          return;
+        }
+        lostEnds[0]++;
+        assertThat(log.lostTerm()).isEqualTo(written.getLast().term());
+        assertThat(log.hardState().term()).isGreaterThan(state.term());
+        if (random.nextBoolean()) {
+          checkpoint = log.lastIndex();
+          log.reset(checkpoint, log.term(checkpoint));
+        }
+        assertThat(log.damage()).isPresent();
+      }
+      try (SegmentedLog log = open()) {
+        assertThat(log.damage()).isPresent();
+        assertThat(log.lostTerm()).isEqualTo(written.getLast().term());
+        long next = log.lastIndex() + 1;
+        log.append(null, entries(log.hardState().term(), next, next, 10));
+        log.sync();
+        assertThat(log.lostTerm()).isZero();
+        log.dropDamaged(next);
+        assertThat(log.damage()).isEmpty();
+      }
+    });
     assertThat(lostEnds[0]).isPositive();
   }
 
   @Test
   void withoutTheCopyTheLogIsRefusedUnlessItsIntactRecordsSayEnough() throws IOException {
     int[] opened = {0};
-    forEachSeed(
-        random -> {
-          try (SegmentedLog log = open()) {
-            write(log, random);
-          }
-          disk.delete(COPY);
-          checkpoint = random.nextBoolean() ? state.commit() : 0;
-          disk.flipUsedBit(WAL, random);
-          try (SegmentedLog log = open()) {
-            opened[0]++;
-            assertThat(log.firstIndex()).isLessThanOrEqualTo(checkpoint + 1);
-            if (log.lostTerm() == 0) {
-              assertVote(log);
-              assertThat(log.lastIndex()).isEqualTo(written.size());
-              assertNothingWrong(log);
-            } else {
-              assertThat(log.lostTerm()).isEqualTo(state.term());
-              assertThat(log.hardState().term()).isGreaterThan(state.term());
-            }
-          } catch (LogCorruptException refused) {
-            assertThat(disk.list(COPY.getParent())).doesNotContain("copy");
-          }
-        });
+    forEachSeed(random -> {
+      try (SegmentedLog log = open()) {
+        write(log, random);
+      }
+      disk.delete(COPY);
+      checkpoint = random.nextBoolean() ? state.commit() : 0;
+      disk.flipUsedBit(WAL, random);
+      try (SegmentedLog log = open()) {
+        opened[0]++;
+        assertThat(log.firstIndex()).isLessThanOrEqualTo(checkpoint + 1);
+        if (log.lostTerm() == 0) {
+          assertVote(log);
+          assertThat(log.lastIndex()).isEqualTo(written.size());
+          assertNothingWrong(log);
+        } else {
+          assertThat(log.lostTerm()).isEqualTo(state.term());
+          assertThat(log.hardState().term()).isGreaterThan(state.term());
+        }
+      } catch (LogCorruptException refused) {
+        assertThat(disk.list(COPY.getParent())).doesNotContain("copy");
+      }
+    });
     assertThat(opened[0]).isGreaterThan(SEEDS / 2);
   }
 
@@ -173,23 +170,22 @@ class LogSalvageTest {
 
   @Test
   void aCheckpointEndsTheDamageAndLeavesALogThatNeedsNoCopy() throws IOException {
-    forEachSeed(
-        random -> {
-          try (SegmentedLog log = open()) {
-            write(log, random);
-            disk.damageAny(WAL, random);
-            scrub(log);
-            write(log, random);
-            log.mark();
-            log.dropDamaged(written.size());
-            assertThat(log.damage()).isEmpty();
-            assertThat(unreadable(log)).isEmpty();
-          }
-          try (SegmentedLog log = SegmentedLog.open(WAL, options())) {
-            assertVote(log);
-            assertThat(log.lastIndex()).isEqualTo(written.size());
-          }
-        });
+    forEachSeed(random -> {
+      try (SegmentedLog log = open()) {
+        write(log, random);
+        disk.damageAny(WAL, random);
+        scrub(log);
+        write(log, random);
+        log.mark();
+        log.dropDamaged(written.size());
+        assertThat(log.damage()).isEmpty();
+        assertThat(unreadable(log)).isEmpty();
+      }
+      try (SegmentedLog log = SegmentedLog.open(WAL, options())) {
+        assertVote(log);
+        assertThat(log.lastIndex()).isEqualTo(written.size());
+      }
+    });
   }
 
   @Test

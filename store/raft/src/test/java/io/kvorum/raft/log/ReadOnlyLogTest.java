@@ -95,9 +95,8 @@ class ReadOnlyLogTest {
       long commit = log.hardState().commit();
       List<Entry> read = new ArrayList<>();
       log.forEach(1, commit, read::add);
-      read.forEach(
-          entry ->
-              assertThat(text(entry)).as(context).isEqualTo(written.get((int) entry.index() - 1)));
+      read.forEach(entry ->
+          assertThat(text(entry)).as(context).isEqualTo(written.get((int) entry.index() - 1)));
       long missing = log.missing(1, commit).stream().mapToLong(r -> r.last() - r.first() + 1).sum();
       assertThat(read.size() + missing).as(context).isEqualTo(commit);
       if (round % 4 == 0) {

@@ -19,9 +19,8 @@ public record ChecksummedFile(Path path) {
     try (InputStream in = Files.newInputStream(path)) {
       ByteBuffer stored = ByteBuffer.wrap(in.readNBytes(Integer.BYTES));
       return Optional.of(in.readNBytes(BYTES_MAX - Integer.BYTES))
-          .filter(
-              content ->
-                  stored.remaining() == Integer.BYTES && stored.getInt() == checksum(content));
+          .filter(content ->
+              stored.remaining() == Integer.BYTES && stored.getInt() == checksum(content));
     } catch (IOException failure) {
       FileErrors.requireDamage(failure);
       return Optional.empty();

@@ -70,11 +70,10 @@ public final class FastClock implements DutyClock {
   }
 
   private void start(long dueNanos) {
-    waiting.forEach(
-        (task, wait) -> {
-          if (wait.dueNanos <= dueNanos && running.add(task)) {
-            wait.timer.execute(wait.run);
-          }
-        });
+    waiting.forEach((task, wait) -> {
+      if (wait.dueNanos <= dueNanos && running.add(task)) {
+        wait.timer.execute(wait.run);
+      }
+    });
   }
 }

@@ -35,32 +35,29 @@ final class BinaryArguments {
    */
   static void checkCommand(CommandLine line, Map<String, String> environment) {
     line.registerConverter(Path.class, BinaryArguments::path);
-    line.setExecutionStrategy(
-        parsed -> {
-          try {
-            checkVariables(environment, "ETCDCTL_");
-            for (OptionSpec option : parsed.matchedOptions()) {
-              if (!OPTIONS.contains(option.longestName())) {
-                option
-                    .originalStringValues()
-                    .forEach(value -> ArgumentBytes.requireText(option.longestName(), value));
-              }
-            }
-          } catch (IllegalArgumentException binary) {
-            throw new ParameterException(line, binary.getMessage());
+    line.setExecutionStrategy(parsed -> {
+      try {
+        checkVariables(environment, "ETCDCTL_");
+        for (OptionSpec option : parsed.matchedOptions()) {
+          if (!OPTIONS.contains(option.longestName())) {
+            option
+                .originalStringValues()
+                .forEach(value -> ArgumentBytes.requireText(option.longestName(), value));
           }
-          return new CommandLine.RunLast().execute(parsed);
-        });
+        }
+      } catch (IllegalArgumentException binary) {
+        throw new ParameterException(line, binary.getMessage());
+      }
+      return new CommandLine.RunLast().execute(parsed);
+    });
   }
 
   private static void checkVariables(Map<String, String> environment, String prefix) {
-    environment.forEach(
-        (name, value) -> {
-          if ((name.startsWith(prefix) || name.startsWith("KVORUM_"))
-              && !VARIABLES.contains(name)) {
-            ArgumentBytes.requireText(name, value);
-          }
-        });
+    environment.forEach((name, value) -> {
+      if ((name.startsWith(prefix) || name.startsWith("KVORUM_")) && !VARIABLES.contains(name)) {
+        ArgumentBytes.requireText(name, value);
+      }
+    });
   }
 
   private static Path path(String text) {

@@ -267,12 +267,11 @@ final class CommandDispatcher {
           entry.name(),
           parser(entry.name()).orElseGet(() -> new CommandLine(CommandSpec.create())));
     }
-    SUBCOMMANDS.forEach(
-        (first, words) -> {
-          for (String word : words) {
-            program.subcommands().get(first).addSubcommand(word, parser(first + " " + word).get());
-          }
-        });
+    SUBCOMMANDS.forEach((first, words) -> {
+      for (String word : words) {
+        program.subcommands().get(first).addSubcommand(word, parser(first + " " + word).get());
+      }
+    });
     CommandSpec backup = program.subcommands().get("backup").getCommandSpec();
     OptionSpec type = backup.findOption("--type");
     backup
@@ -297,31 +296,29 @@ final class CommandDispatcher {
     line.setErr(new PrintWriter(shell.err(), true, StandardCharsets.UTF_8));
     line.setExecutionExceptionHandler(
         (failure, ignored, parsed) -> fail(called + ": " + failure.getMessage()));
-    line.setParameterExceptionHandler(
-        (mistake, ignored) -> {
-          List<String> unplaced =
-              mistake instanceof UnmatchedArgumentException unmatched
-                  ? unmatched.getUnmatched()
-                  : List.of();
-          shell
-              .err()
-              .println(
-                  called + ": " + Redaction.usageError(mistake.getMessage(), arguments, unplaced));
-          if (line.getCommand() instanceof BackupRunCommand scheduled) {
-            scheduled.reportStart();
-          }
-          // Users of etcdutl give a snapshot as an argument.
-          if (line.getCommand() instanceof RepositoryCommand reader) {
-            line.getUnmatchedArguments().stream()
-                .flatMap(argument -> reader.advice().aboutArgument(argument).stream())
-                .findFirst()
-                .ifPresent(advice -> shell.err().println(called + ": " + advice));
-          }
-          if (!UnmatchedArgumentException.printSuggestions(mistake, shell.err())) {
-            shell.err().println("See " + called + " --help.");
-          }
-          return USAGE;
-        });
+    line.setParameterExceptionHandler((mistake, ignored) -> {
+      List<String> unplaced =
+          mistake instanceof UnmatchedArgumentException unmatched
+              ? unmatched.getUnmatched()
+              : List.of();
+      shell
+          .err()
+          .println(called + ": " + Redaction.usageError(mistake.getMessage(), arguments, unplaced));
+      if (line.getCommand() instanceof BackupRunCommand scheduled) {
+        scheduled.reportStart();
+      }
+      // Users of etcdutl give a snapshot as an argument.
+      if (line.getCommand() instanceof RepositoryCommand reader) {
+        line.getUnmatchedArguments().stream()
+            .flatMap(argument -> reader.advice().aboutArgument(argument).stream())
+            .findFirst()
+            .ifPresent(advice -> shell.err().println(called + ": " + advice));
+      }
+      if (!UnmatchedArgumentException.printSuggestions(mistake, shell.err())) {
+        shell.err().println("See " + called + " --help.");
+      }
+      return USAGE;
+    });
     return line.execute(arguments.toArray(String[]::new));
   }
 

@@ -62,12 +62,11 @@ final class EmptyStartGuard {
     return databases(nested)
         .findFirst()
         .or(() -> databases(nearby).filter(file -> EtcdDatabase.belongsTo(file, urls)).findFirst())
-        .map(
-            found ->
-                ("this member would start an empty cluster in %s, although etcd's data is in %s. To"
-                        + " use that data, set the data directory to the one that contains member."
-                        + " To start empty, set the environment variable %s=true")
-                    .formatted(data, found, OVERRIDE));
+        .map(found ->
+            ("this member would start an empty cluster in %s, although etcd's data is in %s. To"
+                    + " use that data, set the data directory to the one that contains member."
+                    + " To start empty, set the environment variable %s=true")
+                .formatted(data, found, OVERRIDE));
   }
 
   private static Stream<Path> databases(Stream<Path> directories) {

@@ -53,11 +53,10 @@ final class DeletionsTest {
   private static Map<String, Long> count(JavaClasses classes, Pattern targets) {
     return classes.stream()
         .flatMap(type -> type.getAccessesFromSelf().stream())
-        .filter(
-            access ->
-                targets
-                    .matcher(access.getTargetOwner().getSimpleName() + "." + access.getName())
-                    .matches())
+        .filter(access ->
+            targets
+                .matcher(access.getTargetOwner().getSimpleName() + "." + access.getName())
+                .matches())
         .map(JavaAccess::getSourceCodeLocation)
         .distinct()
         .collect(

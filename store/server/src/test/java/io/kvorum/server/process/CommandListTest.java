@@ -73,10 +73,9 @@ class CommandListTest {
   @Test
   void aTypoGetsASuggestion() throws Exception {
     Map.of("bakup", "backup", "gte", "get", "Put", "put", "stat", "status", "delete", "del")
-        .forEach(
-            (typed, meant) ->
-                assertThat(CommandList.unknown("kvorum", typed))
-                    .endsWith("is not a command; did you mean \"kvorum " + meant + "\"?"));
+        .forEach((typed, meant) ->
+            assertThat(CommandList.unknown("kvorum", typed))
+                .endsWith("is not a command; did you mean \"kvorum " + meant + "\"?"));
     assertThat(kvorum("nonsense").error(1)).endsWith("see kvorum --help\n");
     assertThat(kvorum("member", "list").error(1)).contains("use \"etcdctl member\"");
     assertThat(kvorum("get", "a", "--prefx").error(2)).contains("--prefix").hasLineCount(2);

@@ -119,12 +119,11 @@ class ConnectionFlagsTest {
   static Stream<String> commands() {
     return CommandList.all().stream()
         .map(CommandList.Entry::name)
-        .flatMap(
-            name ->
-                Stream.concat(
-                    Stream.of(name),
-                    CommandDispatcher.SUBCOMMANDS.getOrDefault(name, List.of()).stream()
-                        .map(word -> name + " " + word)))
+        .flatMap(name ->
+            Stream.concat(
+                Stream.of(name),
+                CommandDispatcher.SUBCOMMANDS.getOrDefault(name, List.of()).stream()
+                    .map(word -> name + " " + word)))
         .filter(name -> !WITHOUT_CLUSTER.contains(name));
   }
 

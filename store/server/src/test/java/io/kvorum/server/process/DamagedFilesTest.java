@@ -94,13 +94,12 @@ class DamagedFilesTest {
       refused +=
           Fuzz.of(12, List.of(sound))
               .refusedWith(LogCorruptException.class)
-              .run(
-                  damaged -> {
-                    Files.write(file, damaged);
-                    List<String> read = new ArrayList<>();
-                    LogReader.read(directory, entry -> read.add(text(entry)));
-                    assertThat(read).isEqualTo(written.subList(0, read.size()));
-                  });
+              .run(damaged -> {
+                Files.write(file, damaged);
+                List<String> read = new ArrayList<>();
+                LogReader.read(directory, entry -> read.add(text(entry)));
+                assertThat(read).isEqualTo(written.subList(0, read.size()));
+              });
       Files.write(file, sound);
     }
     assertThat(refused).isPositive();
@@ -136,15 +135,14 @@ class DamagedFilesTest {
       int refused =
           Fuzz.of(8, List.of(Files.readAllBytes(file)))
               .refusedWith(StoreCorruptException.class)
-              .run(
-                  damaged -> {
-                    empty(directory);
-                    copy(files, directory);
-                    Files.write(directory.resolve(name), damaged);
-                    try (MvccStore store = VersionedStore.open(directory, MvccOptions.DEFAULT)) {
-                      assertThat(store.revision()).isEqualTo(revision);
-                    }
-                  });
+              .run(damaged -> {
+                empty(directory);
+                copy(files, directory);
+                Files.write(directory.resolve(name), damaged);
+                try (MvccStore store = VersionedStore.open(directory, MvccOptions.DEFAULT)) {
+                  assertThat(store.revision()).isEqualTo(revision);
+                }
+              });
       assertThat(refused).as(name).isPositive();
     }
   }
@@ -186,21 +184,19 @@ class DamagedFilesTest {
     byte[] sound = Files.readAllBytes(marker);
     Fuzz.of(60, List.of(sound))
         .refusedWith(DataDirectory.RefusedException.class)
-        .run(
-            damaged -> {
-              Files.write(marker, damaged);
-              MemberMarker.of(root).knownLog();
-              DataDirectory.open(root, null).close();
-            });
+        .run(damaged -> {
+          Files.write(marker, damaged);
+          MemberMarker.of(root).knownLog();
+          DataDirectory.open(root, null).close();
+        });
     Path genesis = root.resolve("member/genesis");
     int refused =
         Fuzz.of(60, List.of(Files.readAllBytes(genesis)))
             .refusedWith(IOException.class)
-            .run(
-                damaged -> {
-                  Files.write(genesis, damaged);
-                  new GenesisFile(root.resolve("member")).read();
-                });
+            .run(damaged -> {
+              Files.write(genesis, damaged);
+              new GenesisFile(root.resolve("member")).read();
+            });
     assertThat(refused).isPositive();
   }
 }

@@ -26,14 +26,11 @@ class FileLimitsTest {
     outputs.keySet().removeAll(List.of("start", "end"));
     assertThat(outputs).containsKeys("member --config-file", "get --password-file", "agent --key");
     List<String> silent = new ArrayList<>();
-    outputs.forEach(
-        (title, output) -> {
-          if (output
-              .lines()
-              .noneMatch(line -> line.contains(ENDLESS) && line.contains("limit of "))) {
-            silent.add(title + ": " + output.replaceAll("\\\\n\\\\tat [^\\\\]*", ""));
-          }
-        });
+    outputs.forEach((title, output) -> {
+      if (output.lines().noneMatch(line -> line.contains(ENDLESS) && line.contains("limit of "))) {
+        silent.add(title + ": " + output.replaceAll("\\\\n\\\\tat [^\\\\]*", ""));
+      }
+    });
     assertThat(silent).isEmpty();
   }
 

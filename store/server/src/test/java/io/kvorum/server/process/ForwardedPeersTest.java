@@ -191,12 +191,11 @@ class ForwardedPeersTest {
     AtomicBoolean done = new AtomicBoolean();
     Thread writer =
         Thread.ofVirtual()
-            .start(
-                () -> {
-                  for (int i = 0; !done.get(); i++) {
-                    put(0, "key" + i % 100);
-                  }
-                });
+            .start(() -> {
+              for (int i = 0; !done.get(); i++) {
+                put(0, "key" + i % 100);
+              }
+            });
     try {
       ClusterGrpc.ClusterBlockingStub cluster =
           ClusterGrpc.newBlockingStub(channels.get(0)).withDeadlineAfter(60, TimeUnit.SECONDS);

@@ -149,9 +149,8 @@ final class InputSweep implements AutoCloseable {
     flags.put(
         MEMBER,
         FlagTable.create().all().values().stream()
-            .filter(
-                flag ->
-                    List.of("STRING", "STRINGS", "URLS", "ORIGINS").contains(flag.kind().name()))
+            .filter(flag ->
+                List.of("STRING", "STRINGS", "URLS", "ORIGINS").contains(flag.kind().name()))
             .map(flag -> "--" + flag.name())
             .toList());
     CommandDispatcher dispatcher = dispatcher(Map.of());
@@ -160,11 +159,10 @@ final class InputSweep implements AutoCloseable {
               Stream.of(entry.name()),
               CommandDispatcher.SUBCOMMANDS.getOrDefault(entry.name(), List.of()).stream()
                   .map(word -> entry.name() + " " + word))
-          .forEach(
-              command ->
-                  dispatcher
-                      .parser(command)
-                      .ifPresent(line -> flags.put(command, withValue(line.getCommandSpec()))));
+          .forEach(command ->
+              dispatcher
+                  .parser(command)
+                  .ifPresent(line -> flags.put(command, withValue(line.getCommandSpec()))));
     }
     return flags;
   }

@@ -149,12 +149,11 @@ class KilledAgentIT {
       String value = Integer.toString(round).repeat(1 << 20);
       Thread writer =
           Thread.ofPlatform()
-              .start(
-                  () -> {
-                    for (int i = 0; i < 12; i++) {
-                      CopyRig.put(cluster.channel(0), "app/" + i % 6, value);
-                    }
-                  });
+              .start(() -> {
+                for (int i = 0; i < 12; i++) {
+                  CopyRig.put(cluster.channel(0), "app/" + i % 6, value);
+                }
+              });
       spinUntil(() -> Files.exists(unfinished));
       agent.destroyForcibly().waitFor();
       interrupted = Files.exists(unfinished);

@@ -221,10 +221,8 @@ class LargeValuesIT {
     member.fill("fan", 1, 1_400_000, 0);
     List<Integer> sizes =
         calls.stream()
-            .map(
-                call ->
-                    CompletableFuture.supplyAsync(
-                        () -> valueSize(call), Thread::startVirtualThread))
+            .map(call ->
+                CompletableFuture.supplyAsync(() -> valueSize(call), Thread::startVirtualThread))
             .toList()
             .stream()
             .map(CompletableFuture::join)

@@ -95,9 +95,8 @@ class LoadTest {
     return top ->
         top.getRowsList().stream()
             .filter(row -> client.equals(row.getClient().getUser() + row.getClient().getAddress()))
-            .filter(
-                row ->
-                    row.getMethod().equals(method) && row.getPrefix().equals(copyFromUtf8(prefix)))
+            .filter(row ->
+                row.getMethod().equals(method) && row.getPrefix().equals(copyFromUtf8(prefix)))
             .anyMatch(more);
   }
 
@@ -206,11 +205,10 @@ class LoadTest {
   void theSlowLogNamesTheRangeAndTheUserButNoValue() throws Exception {
     List<String> lines = new CopyOnWriteArrayList<>();
     Logger logger = Logger.getLogger(SlowRequests.class.getName());
-    logger.setFilter(
-        entry -> {
-          lines.add(fields(entry));
-          return false;
-        });
+    logger.setFilter(entry -> {
+      lines.add(fields(entry));
+      return false;
+    });
     try (LoneMember member =
         new LoneMember(temp, "--bcrypt-cost=4", "--warning-unary-request-duration=1ns")) {
       Map<String, String> tokens = new PermissionWorld(member.channel, SECRET).build();
@@ -222,11 +220,10 @@ class LoadTest {
               _ -> lines.stream().anyMatch(line -> line.contains("user, reader")));
 
       assertThat(lines)
-          .anyMatch(
-              line ->
-                  line.contains("user, reader, response type, /etcdserverpb.KV/Range, key, a,")
-                      && line.contains("range end, b\\n\\302\\233, limit, 1,")
-                      && line.contains("response count, 2,"))
+          .anyMatch(line ->
+              line.contains("user, reader, response type, /etcdserverpb.KV/Range, key, a,")
+                  && line.contains("range end, b\\n\\302\\233, limit, 1,")
+                  && line.contains("response count, 2,"))
           .anyMatch(line -> line.contains("key, secret-key"))
           .noneMatch(line -> line.contains(SECRET));
       assertThat(top.toString()).doesNotContain(SECRET);

@@ -71,11 +71,10 @@ class RenewedAuthorityTest {
 
   private static void execute(Callable<Integer> command, PrintStream err, String... arguments) {
     CommandLine line = new CommandLine(command);
-    line.setExecutionExceptionHandler(
-        (failure, ignored, parsed) -> {
-          err.println(failure.getMessage());
-          return 1;
-        });
+    line.setExecutionExceptionHandler((failure, ignored, parsed) -> {
+      err.println(failure.getMessage());
+      return 1;
+    });
     line.execute(arguments);
   }
 

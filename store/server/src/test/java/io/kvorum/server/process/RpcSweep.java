@@ -134,10 +134,8 @@ final class RpcSweep implements AutoCloseable {
   private void learn(ServiceDescriptor service) {
     service
         .getMethods()
-        .forEach(
-            method ->
-                methods.put(
-                    method.getFullMethodName(), (MethodDescriptor<Message, Message>) method));
+        .forEach(method ->
+            methods.put(method.getFullMethodName(), (MethodDescriptor<Message, Message>) method));
   }
 
   /** Makes all calls and waits for all their responses. */
@@ -280,26 +278,24 @@ final class RpcSweep implements AutoCloseable {
     CompletableFuture<HttpResponse<Stream<String>>> response =
         http.sendAsync(request.build(), HttpResponse.BodyHandlers.ofLines());
     cancels.add(() -> response.cancel(true));
-    return response.handleAsync(
-        (answer, gone) -> {
-          if (gone != null) {
-            return mayBeGone ? "" : gone.toString();
-          }
-          try (Stream<String> lines = answer.body()) {
-            Matcher refusal = REFUSAL.matcher(lines.findFirst().orElse(""));
-            if (!refusal.find()
-                || answer.statusCode() == 200 && !refusal.group().contains("message")) {
-              return answer.statusCode() == 200 ? "" : "HTTP " + answer.statusCode();
-            }
-            String text = refusal.group(2) == null ? "" : refusal.group(2);
-            return problem(
-                method,
-                Status.fromCodeValue(Integer.parseInt(refusal.group(1))).withDescription(text),
-                mayBeGone);
-          } catch (java.io.UncheckedIOException cut) {
-            return mayBeGone ? "" : cut.toString();
-          }
-        });
+    return response.handleAsync((answer, gone) -> {
+      if (gone != null) {
+        return mayBeGone ? "" : gone.toString();
+      }
+      try (Stream<String> lines = answer.body()) {
+        Matcher refusal = REFUSAL.matcher(lines.findFirst().orElse(""));
+        if (!refusal.find() || answer.statusCode() == 200 && !refusal.group().contains("message")) {
+          return answer.statusCode() == 200 ? "" : "HTTP " + answer.statusCode();
+        }
+        String text = refusal.group(2) == null ? "" : refusal.group(2);
+        return problem(
+            method,
+            Status.fromCodeValue(Integer.parseInt(refusal.group(1))).withDescription(text),
+            mayBeGone);
+      } catch (java.io.UncheckedIOException cut) {
+        return mayBeGone ? "" : cut.toString();
+      }
+    });
   }
 
   private String problem(

@@ -139,11 +139,8 @@ class SecretsTest {
     names.removeAll(variables("").keySet());
     InputSweep.flags()
         .values()
-        .forEach(
-            flags ->
-                flags.stream()
-                    .filter(flag -> Kind.of(flag).findAny().isEmpty())
-                    .forEach(names::add));
+        .forEach(flags ->
+            flags.stream().filter(flag -> Kind.of(flag).findAny().isEmpty()).forEach(names::add));
     assertThat(
             names.stream()
                 .filter(SUSPECT.asMatchPredicate())
@@ -157,22 +154,15 @@ class SecretsTest {
     // gRPC logs a header as a list of bytes.
     String bytes = Arrays.toString(MARK.getBytes(UTF_8)).replaceAll("[\\[\\]]", "");
     List<String> leaks = new ArrayList<>();
-    outputs.forEach(
-        (title, output) ->
-            output
-                .lines()
-                .filter(
-                    line ->
-                        line.toUpperCase(Locale.ROOT).contains(MARK.toUpperCase(Locale.ROOT))
-                            || line.contains(bytes))
-                .findFirst()
-                .ifPresent(
-                    line ->
-                        leaks.add(
-                            title
-                                + ": "
-                                + line.substring(0, Math.min(400, line.length()))
-                                + "\n")));
+    outputs.forEach((title, output) ->
+        output
+            .lines()
+            .filter(line ->
+                line.toUpperCase(Locale.ROOT).contains(MARK.toUpperCase(Locale.ROOT))
+                    || line.contains(bytes))
+            .findFirst()
+            .ifPresent(line ->
+                leaks.add(title + ": " + line.substring(0, Math.min(400, line.length())) + "\n")));
     assertThat(leaks).isEmpty();
     // The secrets reach the places that use them.
     assertThat(outputs.get("get --password 0")).contains("authentication failed");

@@ -116,12 +116,11 @@ class UndoAccidentsTest {
   /** Records each put of the following commands as its key and its value. */
   private List<String> recordWrites() {
     List<String> writes = new CopyOnWriteArrayList<>();
-    world.intervene(
-        txn -> {
-          var put = txn.getSuccess(0).getRequestPut();
-          writes.add(name(put.getKey().toStringUtf8()) + " " + put.getValue().toStringUtf8());
-          return world.kv.txn(txn);
-        });
+    world.intervene(txn -> {
+      var put = txn.getSuccess(0).getRequestPut();
+      writes.add(name(put.getKey().toStringUtf8()) + " " + put.getValue().toStringUtf8());
+      return world.kv.txn(txn);
+    });
     return writes;
   }
 
@@ -176,13 +175,12 @@ class UndoAccidentsTest {
     world.put("/registry/secrets/shop/orphan", ENCRYPTED + "2");
     delete("deployments/", "secrets/");
     lead("second", 2);
-    world.intervene(
-        txn -> {
-          var response = world.kv.txn(txn);
-          boolean hasOwner = value("deployments/shop/web") != null;
-          world.delete("/registry/secrets/shop/" + (hasOwner ? "orphan" : ""));
-          return response;
-        });
+    world.intervene(txn -> {
+      var response = world.kv.txn(txn);
+      boolean hasOwner = value("deployments/shop/web") != null;
+      world.delete("/registry/secrets/shop/" + (hasOwner ? "orphan" : ""));
+      return response;
+    });
 
     CommandRun run = undo();
 
@@ -469,14 +467,13 @@ class UndoAccidentsTest {
   }
 
   private void interruptAfter(String key) {
-    world.intervene(
-        txn -> {
-          if (value(key) != null) {
-            world.onTxn = world.kv::txn;
-            throw Status.ABORTED.asRuntimeException();
-          }
-          return world.kv.txn(txn);
-        });
+    world.intervene(txn -> {
+      if (value(key) != null) {
+        world.onTxn = world.kv::txn;
+        throw Status.ABORTED.asRuntimeException();
+      }
+      return world.kv.txn(txn);
+    });
   }
 
   @Test
@@ -629,13 +626,12 @@ class UndoAccidentsTest {
     delete("deployments/", "replicasets/");
     put("deployments/shop/web", ",'UID':'new'", "");
     put("replicasets/shop/web-1", ",'UID':'new-1'" + ownedBy("new"), "");
-    world.intervene(
-        txn -> {
-          if (txn.getSuccess(0).hasRequestPut()) {
-            assertThat(String.valueOf(value("deployments/shop/web"))).doesNotContain("new");
-          }
-          return world.kv.txn(txn);
-        });
+    world.intervene(txn -> {
+      if (txn.getSuccess(0).hasRequestPut()) {
+        assertThat(String.valueOf(value("deployments/shop/web"))).doesNotContain("new");
+      }
+      return world.kv.txn(txn);
+    });
 
     world.run("undo --kubernetes deploy/shop/web --replace --apply").output();
 
@@ -730,15 +726,14 @@ class UndoAccidentsTest {
     put("configmaps/shop/of-pod", ownedBy("p").replace("Kind", "Pod"), "");
     put("namespaces/shop", MARKED, "");
     delete("secrets/", "deployments/", "replicasets/", "pods/", "configmaps/", "namespaces/");
-    world.intervene(
-        txn -> {
-          var response = world.kv.txn(txn);
-          if (value("deployments/shop/web") != null) {
-            delete("secrets/", "replicasets/");
-            put("secrets/shop/b", ",'UID':'other'", "");
-          }
-          return response;
-        });
+    world.intervene(txn -> {
+      var response = world.kv.txn(txn);
+      if (value("deployments/shop/web") != null) {
+        delete("secrets/", "replicasets/");
+        put("secrets/shop/b", ",'UID':'other'", "");
+      }
+      return response;
+    });
 
     CommandRun run = undo();
 

@@ -96,23 +96,21 @@ class UndoCommandTest {
 
   @Test
   void aDeletionAfterALostResponseIsKept() throws Exception {
-    world.interveneOnce(
-        txn -> {
-          world.kv.txn(txn);
-          world.delete("p/a");
-          throw Status.UNAVAILABLE.asRuntimeException();
-        });
+    world.interveneOnce(txn -> {
+      world.kv.txn(txn);
+      world.delete("p/a");
+      throw Status.UNAVAILABLE.asRuntimeException();
+    });
     assertThat(world.run(UNDO + " --apply").error(3)).contains("1 of the keys");
     assertHolds("p/", "{p/b=2, p/c=3}");
   }
 
   @Test
   void aCompactionDoesNotStopARunThatHasBegunToWrite() throws Exception {
-    world.interveneOnce(
-        txn -> {
-          world.compact();
-          return world.kv.txn(txn);
-        });
+    world.interveneOnce(txn -> {
+      world.compact();
+      return world.kv.txn(txn);
+    });
     assertThat(world.run(UNDO + " --apply --max-txn-ops=1").output()).contains("not atomic");
     assertHolds("p/", GOOD);
     assertThat(world.run(UNDO).error(1)).contains("--from-backup");
@@ -121,14 +119,12 @@ class UndoCommandTest {
 
   /** Returns the output of a run that stops after its first transaction. */
   private String interrupted() throws Exception {
-    world.intervene(
-        first -> {
-          world.interveneOnce(
-              _ -> {
-                throw Status.ABORTED.asRuntimeException();
-              });
-          return world.kv.txn(first);
-        });
+    world.intervene(first -> {
+      world.interveneOnce(_ -> {
+        throw Status.ABORTED.asRuntimeException();
+      });
+      return world.kv.txn(first);
+    });
     CommandRun run = world.run(UNDO + " --apply --max-txn-ops=1");
     assertThat(run.error(1)).contains("stopped after 1 confirmed changes");
     assertHolds("p/", "{p/b=bad, p/c=3}");
@@ -190,10 +186,9 @@ class UndoCommandTest {
   @Test
   void theChangesOfAnotherRunAreRefusedUnderTheNameOfThisOne() throws Exception {
     String output = interrupted();
-    world.interveneOnce(
-        _ -> {
-          throw Status.PERMISSION_DENIED.asRuntimeException();
-        });
+    world.interveneOnce(_ -> {
+      throw Status.PERMISSION_DENIED.asRuntimeException();
+    });
     CommandRun other = world.run(UNDO + " --to=q/ --apply --max-txn-ops=1");
     other.error(1);
     Files.write(planOf(output), Files.readAllBytes(planOf(other.out())));

@@ -220,11 +220,10 @@ class UndoCompactedTest {
     world.put("p/b", "2");
     backUp("full");
     world.delete("p/");
-    world.interveneOnce(
-        txn -> {
-          world.kv.txn(txn);
-          throw Status.ABORTED.asRuntimeException();
-        });
+    world.interveneOnce(txn -> {
+      world.kv.txn(txn);
+      throw Status.ABORTED.asRuntimeException();
+    });
     String undo = "undo p/ --prefix --apply --max-txn-ops=1" + fromBackup;
     world.run(undo).error(1);
     world.compact();

@@ -270,12 +270,11 @@ class UndoKubernetesTest {
 
     // The proxy cannot serve the WAL.
     world.run(backUp + " --type=delta").output();
-    world.interveneOnce(
-        txn -> {
-          world.kv.txn(txn);
-          put("serviceaccounts/shop/default", "", field(2, "updated"));
-          throw Status.ABORTED.asRuntimeException();
-        });
+    world.interveneOnce(txn -> {
+      world.kv.txn(txn);
+      put("serviceaccounts/shop/default", "", field(2, "updated"));
+      throw Status.ABORTED.asRuntimeException();
+    });
     String preview = world.run(undo).output();
     world.runPrinted(preview).error(1);
     world.compact();
@@ -301,11 +300,10 @@ class UndoKubernetesTest {
     createShop();
     deleteContainer("namespaces/shop", "/shop/");
     long before = world.put("other", "");
-    world.interveneOnce(
-        txn -> {
-          world.kv.txn(txn);
-          throw Status.ABORTED.asRuntimeException();
-        });
+    world.interveneOnce(txn -> {
+      world.kv.txn(txn);
+      throw Status.ABORTED.asRuntimeException();
+    });
     String undo = "undo --apply --scratch=" + temp + " --kubernetes namespace/";
     world.run(undo + "shop").error(1);
     world.compact();
@@ -319,10 +317,9 @@ class UndoKubernetesTest {
   void aContinuedRunChecksAgainWhatIsSafeAndKeepsWhatItLeavesOut() throws Exception {
     createShop();
     deleteContainer("namespaces/shop", "/shop/");
-    world.interveneOnce(
-        txn -> {
-          throw Status.ABORTED.asRuntimeException();
-        });
+    world.interveneOnce(txn -> {
+      throw Status.ABORTED.asRuntimeException();
+    });
     String preview = world.run("undo --kubernetes ns/shop --scratch=" + temp).output();
     world.runPrinted(preview).error(1);
     put("services/specs/other/new", "", CLUSTER_IP);
@@ -342,10 +339,9 @@ class UndoKubernetesTest {
   void aContinuedRunWritesNothingIntoANamespaceThatWasDeletedAgain() throws Exception {
     createShop();
     deleteContainer("namespaces/shop", "/shop/");
-    world.interveneOnce(
-        txn -> {
-          throw Status.ABORTED.asRuntimeException();
-        });
+    world.interveneOnce(txn -> {
+      throw Status.ABORTED.asRuntimeException();
+    });
     String preview = world.run("undo --kubernetes ns/shop --scratch=" + temp).output();
     world.runPrinted(preview).error(1);
     deleteContainer("namespaces/shop", "/shop/");
@@ -426,12 +422,11 @@ class UndoKubernetesTest {
     remade.forEach(key -> world.put("/registry/" + key, ENCRYPTED));
     long good = world.delete("/registry/").getHeader().getRevision() - 1;
     long before = world.put("/registry/" + CRD, ENCRYPTED);
-    world.interveneOnce(
-        txn -> {
-          world.kv.txn(txn);
-          world.put("/registry/namespaces/shop", ENCRYPTED + "updated");
-          throw Status.ABORTED.asRuntimeException();
-        });
+    world.interveneOnce(txn -> {
+      world.kv.txn(txn);
+      world.put("/registry/namespaces/shop", ENCRYPTED + "updated");
+      throw Status.ABORTED.asRuntimeException();
+    });
     String preview =
         world.run("undo --kubernetes ns/shop --scratch=" + temp + " --rev=" + good).output();
     world.runPrinted(preview).error(1);
@@ -496,13 +491,12 @@ class UndoKubernetesTest {
   void aRunStopsWritingIntoANamespaceThatIsDeletedMeanwhile() throws Exception {
     createShop();
     deleteContainer("namespaces/shop", "/shop/");
-    world.intervene(
-        txn -> {
-          if (created(0).contains("namespaces/shop")) {
-            deleteContainer("namespaces/shop", "/shop/");
-          }
-          return world.kv.txn(txn);
-        });
+    world.intervene(txn -> {
+      if (created(0).contains("namespaces/shop")) {
+        deleteContainer("namespaces/shop", "/shop/");
+      }
+      return world.kv.txn(txn);
+    });
 
     CommandRun run = world.run("undo --kubernetes ns/shop --apply --scratch=" + temp);
 
@@ -517,13 +511,12 @@ class UndoKubernetesTest {
   void aRunIsIncompleteIfAnotherDeletionOfItsNamespaceHasBegun() throws Exception {
     createShop();
     deleteContainer("namespaces/shop", "/shop/");
-    world.intervene(
-        txn -> {
-          if (created(0).contains("namespaces/shop")) {
-            put("namespaces/shop", DELETING, "");
-          }
-          return world.kv.txn(txn);
-        });
+    world.intervene(txn -> {
+      if (created(0).contains("namespaces/shop")) {
+        put("namespaces/shop", DELETING, "");
+      }
+      return world.kv.txn(txn);
+    });
 
     CommandRun run = world.run("undo --kubernetes ns/shop --apply --scratch=" + temp);
 
@@ -567,13 +560,12 @@ class UndoKubernetesTest {
     long good = world.put("/registry/secrets/shop/s", ENCRYPTED);
     world.put(shop, ENCRYPTED + "marked");
     world.delete("/registry/");
-    world.intervene(
-        txn -> {
-          if (!created(0).isEmpty()) {
-            world.put(shop, ENCRYPTED + "marked");
-          }
-          return world.kv.txn(txn);
-        });
+    world.intervene(txn -> {
+      if (!created(0).isEmpty()) {
+        world.put(shop, ENCRYPTED + "marked");
+      }
+      return world.kv.txn(txn);
+    });
     String undo = "undo --kubernetes ns/shop --scratch=" + temp;
 
     String warnings = world.runPrinted(world.run(undo).output()).output();

@@ -100,11 +100,10 @@ final class UndoWorld implements AutoCloseable {
   }
 
   void interveneOnce(Function<TxnRequest, TxnResponse> handler) {
-    intervene(
-        txn -> {
-          onTxn = kv::txn;
-          return handler.apply(txn);
-        });
+    intervene(txn -> {
+      onTxn = kv::txn;
+      return handler.apply(txn);
+    });
   }
 
   CommandRun run(String words) {

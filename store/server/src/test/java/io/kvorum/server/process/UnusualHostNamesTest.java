@@ -137,14 +137,13 @@ class UnusualHostNamesTest {
       CompletableFuture<String> stop = new CompletableFuture<>();
       Thread agent =
           Thread.ofPlatform()
-              .start(
-                  () ->
-                      AgentCommand.line(Map.of(), stop)
-                          .execute(
-                              "--endpoints=" + upstream,
-                              "--cacert=" + temp.resolve("ca"),
-                              "--listen-client-urls=" + local,
-                              "--dial-timeout=30s"));
+              .start(() ->
+                  AgentCommand.line(Map.of(), stop)
+                      .execute(
+                          "--endpoints=" + upstream,
+                          "--cacert=" + temp.resolve("ca"),
+                          "--listen-client-urls=" + local,
+                          "--dial-timeout=30s"));
       try {
         assertThat(kvorum(local, "get", "k", "--dial-timeout=30s").output()).isEqualTo("k\nv\n");
       } finally {

@@ -212,11 +212,10 @@ abstract class ClusterBackupCommand extends RepositoryCommand {
     try {
       repository
           .extendLocks(name)
-          .ifPresent(
-              until -> {
-                tell("locked until %s", until);
-                json.addProperty("lockedUntil", until.toString());
-              });
+          .ifPresent(until -> {
+            tell("locked until %s", until);
+            json.addProperty("lockedUntil", until.toString());
+          });
     } catch (BackupException failed) {
       String warning =
           "the backup is complete, but files that it needs may not be locked: "

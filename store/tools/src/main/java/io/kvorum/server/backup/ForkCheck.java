@@ -75,9 +75,8 @@ public final class ForkCheck {
       for (Chain other : Chain.covering(selection.history().backups(), new Target.Latest())) {
         if (!rivals.contains(other)
             && other.log().stream()
-                .anyMatch(
-                    chunk ->
-                        chunk.lastTime().isAfter(ours) && !chunk.lastTime().isAfter(at.time()))) {
+                .anyMatch(chunk ->
+                    chunk.lastTime().isAfter(ours) && !chunk.lastTime().isAfter(at.time()))) {
           rivals.add(other);
         }
       }

@@ -274,12 +274,11 @@ public record InputAdvice(Wanted wanted, List<String> memberFlags, Optional<Path
       // unzip takes the name of an entry as a pattern.
       reader =
           entry
-              .map(
-                  name ->
-                      "unzip -p "
-                          + quote(path)
-                          + " "
-                          + quote(name.replaceAll("[\\[\\]*?\\\\]|^-", "?")))
+              .map(name ->
+                  "unzip -p "
+                      + quote(path)
+                      + " "
+                      + quote(name.replaceAll("[\\[\\]*?\\\\]|^-", "?")))
               .orElse("");
     }
     if (reader.isEmpty() || holdsTar(path, kind)) {

@@ -112,15 +112,14 @@ final class SegmentRestore {
 
   private void submit(String name, long offset, byte[] buffer, int length) {
     Future<?> done =
-        rebuilder.submit(
-            () -> {
-              if (!failed) {
-                failed = true;
-                incoming.write(name, offset, ByteBuffer.wrap(buffer, 0, length));
-                failed = false;
-              }
-              return null;
-            });
+        rebuilder.submit(() -> {
+          if (!failed) {
+            failed = true;
+            incoming.write(name, offset, ByteBuffer.wrap(buffer, 0, length));
+            failed = false;
+          }
+          return null;
+        });
     writes.addLast(new Write(buffer, done));
   }
 }

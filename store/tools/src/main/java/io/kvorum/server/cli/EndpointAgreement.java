@@ -54,9 +54,8 @@ final class EndpointAgreement {
     compare("the members", views, View::members).ifPresent(found::add);
     views.stream()
         .collect(Collectors.groupingBy(View::term))
-        .forEach(
-            (term, inTerm) ->
-                compare("the leader of term " + term, inTerm, View::leader).ifPresent(found::add));
+        .forEach((term, inTerm) ->
+            compare("the leader of term " + term, inTerm, View::leader).ifPresent(found::add));
     return found;
   }
 
@@ -125,13 +124,12 @@ final class EndpointAgreement {
       }
       // Client URLs tell the clones of a member apart, which share everything else.
       return members.stream()
-          .map(
-              member ->
-                  Long.toHexString(member.getID())
-                      + " "
-                      + member.getPeerURLsList()
-                      + " "
-                      + member.getClientURLsList())
+          .map(member ->
+              Long.toHexString(member.getID())
+                  + " "
+                  + member.getPeerURLsList()
+                  + " "
+                  + member.getClientURLsList())
           .sorted()
           .collect(Collectors.joining(", "));
     } catch (IOException | StatusRuntimeException refused) {

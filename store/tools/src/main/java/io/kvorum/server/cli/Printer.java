@@ -52,17 +52,16 @@ public final class Printer {
   private static String escaped(String json) {
     StringBuilder safe = new StringBuilder(json.length());
     json.codePoints()
-        .forEach(
-            point -> {
-              int type = Character.getType(point);
-              if (point > '~' && (type == Character.CONTROL || type == Character.FORMAT)) {
-                for (char unit : Character.toChars(point)) {
-                  safe.append("\\u").append(HexFormat.of().toHexDigits(unit));
-                }
-              } else {
-                safe.appendCodePoint(point);
-              }
-            });
+        .forEach(point -> {
+          int type = Character.getType(point);
+          if (point > '~' && (type == Character.CONTROL || type == Character.FORMAT)) {
+            for (char unit : Character.toChars(point)) {
+              safe.append("\\u").append(HexFormat.of().toHexDigits(unit));
+            }
+          } else {
+            safe.appendCodePoint(point);
+          }
+        });
     return safe.toString();
   }
 

@@ -69,11 +69,10 @@ public final class ServicesListCommand extends ServicesCommand {
       list.end();
     } else {
       Table table = new Table(0, InstanceRow.HEADINGS);
-      forEachInstance(
-          row -> {
-            table.add(row.cells(printer));
-            table.printIfLarge(printer);
-          });
+      forEachInstance(row -> {
+        table.add(row.cells(printer));
+        table.printIfLarge(printer);
+      });
       table.print(printer);
     }
     printer.flush();
@@ -93,15 +92,14 @@ public final class ServicesListCommand extends ServicesCommand {
       list.end();
     } else {
       Table table = new Table(0, List.of("SERVICE", "SERVING", "DRAINED"));
-      forEachService(
-          entry -> {
-            table.add(
-                List.of(
-                    InstanceRow.cell(printer, entry.getKey()),
-                    Long.toString(entry.getValue().serving()),
-                    Long.toString(entry.getValue().drained())));
-            table.printIfLarge(printer);
-          });
+      forEachService(entry -> {
+        table.add(
+            List.of(
+                InstanceRow.cell(printer, entry.getKey()),
+                Long.toString(entry.getValue().serving()),
+                Long.toString(entry.getValue().drained())));
+        table.printIfLarge(printer);
+      });
       table.print(printer);
     }
   }
@@ -111,24 +109,23 @@ public final class ServicesListCommand extends ServicesCommand {
       throws IOException, InterruptedException {
     Map<ByteString, Counts> services =
         new TreeMap<>(ByteString.unsignedLexicographicalComparator());
-    forEachInstance(
-        row -> {
-          InstanceState.Status status = row.state().status();
-          if (status == InstanceState.Status.SERVING) {
-            services.merge(row.service(), new Counts(1, 0), Counts::plus);
-          } else if (status == InstanceState.Status.DRAINED) {
-            services.merge(row.service(), new Counts(0, 1), Counts::plus);
+    forEachInstance(row -> {
+      InstanceState.Status status = row.state().status();
+      if (status == InstanceState.Status.SERVING) {
+        services.merge(row.service(), new Counts(1, 0), Counts::plus);
+      } else if (status == InstanceState.Status.DRAINED) {
+        services.merge(row.service(), new Counts(0, 1), Counts::plus);
+      }
+      if (services.size() > SORTED_SERVICES_MAX) {
+        // Later keys can belong only to this service, or to one that it is nested in.
+        ByteString path = row.service().concat(SLASH);
+        for (ByteString name : List.copyOf(services.keySet())) {
+          if (!name.isEmpty() && !path.startsWith(name.concat(SLASH))) {
+            action.accept(Map.entry(name, services.remove(name)));
           }
-          if (services.size() > SORTED_SERVICES_MAX) {
-            // Later keys can belong only to this service, or to one that it is nested in.
-            ByteString path = row.service().concat(SLASH);
-            for (ByteString name : List.copyOf(services.keySet())) {
-              if (!name.isEmpty() && !path.startsWith(name.concat(SLASH))) {
-                action.accept(Map.entry(name, services.remove(name)));
-              }
-            }
-          }
-        });
+        }
+      }
+    });
     for (Map.Entry<ByteString, Counts> entry : services.entrySet()) {
       action.accept(entry);
     }

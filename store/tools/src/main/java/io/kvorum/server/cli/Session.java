@@ -320,11 +320,9 @@ public final class Session implements AutoCloseable {
             HealthGrpc.getCheckMethod(),
             HealthCheckRequest.getDefaultInstance(),
             deadline - System.nanoTime())
-        .whenComplete(
-            (response, failure) ->
-                results.add(
-                    new Probe(
-                        endpoint, failure == null ? Status.OK : Status.fromThrowable(failure))));
+        .whenComplete((response, failure) ->
+            results.add(
+                new Probe(endpoint, failure == null ? Status.OK : Status.fromThrowable(failure))));
   }
 
   public Connection connection(Address endpoint) throws IOException {

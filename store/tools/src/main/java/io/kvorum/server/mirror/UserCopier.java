@@ -152,11 +152,10 @@ final class UserCopier {
     users.keySet().forEach(name -> deleteUser(name, to));
     roles
         .keySet()
-        .forEach(
-            name ->
-                to.call(
-                    AuthGrpc.getRoleDeleteMethod(),
-                    AuthRoleDeleteRequest.newBuilder().setRoleBytes(name).build()));
+        .forEach(name ->
+            to.call(
+                AuthGrpc.getRoleDeleteMethod(),
+                AuthRoleDeleteRequest.newBuilder().setRoleBytes(name).build()));
     if (wanted.getEnabled() && !found.getEnabled()) {
       to.call(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
     }
@@ -217,24 +216,16 @@ final class UserCopier {
     List<String> has = found.<List<String>>map(User::getRolesList).orElse(List.of());
     wanted.getRolesList().stream()
         .filter(role -> !has.contains(role))
-        .forEach(
-            role ->
-                to.call(
-                    AuthGrpc.getUserGrantRoleMethod(),
-                    AuthUserGrantRoleRequest.newBuilder()
-                        .setUserBytes(name)
-                        .setRole(role)
-                        .build()));
+        .forEach(role ->
+            to.call(
+                AuthGrpc.getUserGrantRoleMethod(),
+                AuthUserGrantRoleRequest.newBuilder().setUserBytes(name).setRole(role).build()));
     has.stream()
         .filter(role -> !wanted.getRolesList().contains(role))
-        .forEach(
-            role ->
-                to.call(
-                    AuthGrpc.getUserRevokeRoleMethod(),
-                    AuthUserRevokeRoleRequest.newBuilder()
-                        .setNameBytes(name)
-                        .setRole(role)
-                        .build()));
+        .forEach(role ->
+            to.call(
+                AuthGrpc.getUserRevokeRoleMethod(),
+                AuthUserRevokeRoleRequest.newBuilder().setNameBytes(name).setRole(role).build()));
     if (!noPassword && !found.map(User::getPassword).equals(Optional.of(wanted.getPassword()))) {
       String hash = Base64.getEncoder().encodeToString(wanted.getPassword().toByteArray());
       to.call(

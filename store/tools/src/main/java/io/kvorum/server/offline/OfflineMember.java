@@ -96,13 +96,12 @@ final class OfflineMember implements AutoCloseable {
       ReadOnlyRevisionLog segments, MvccStore store) {
     NavigableMap<byte[], LostPut> current = new TreeMap<>(Arrays::compareUnsigned);
     try (ReadView view = store.view()) {
-      segments.forEachLostPut(
-          put -> {
-            byte[] key = put.substitute().key();
-            if (isSame(view.get(key), put)) {
-              current.put(key, put);
-            }
-          });
+      segments.forEachLostPut(put -> {
+        byte[] key = put.substitute().key();
+        if (isSame(view.get(key), put)) {
+          current.put(key, put);
+        }
+      });
     }
     return current;
   }
@@ -117,13 +116,12 @@ final class OfflineMember implements AutoCloseable {
     long[] inHistory = {0};
     try (ReadView view = store.view()) {
       long floor = view.compactRevision();
-      segments.forEachLostPut(
-          put -> {
-            Record record = put.substitute();
-            if (record.main() > floor || isSame(view.getAt(record.key(), floor), put)) {
-              inHistory[0]++;
-            }
-          });
+      segments.forEachLostPut(put -> {
+        Record record = put.substitute();
+        if (record.main() > floor || isSame(view.getAt(record.key(), floor), put)) {
+          inHistory[0]++;
+        }
+      });
       long estimated = lost.values().stream().filter(put -> hasEstimatedVersion(view, put)).count();
       if (estimated > 0) {
         warnings.add(

@@ -180,18 +180,16 @@ final class OfflineReplay {
     byte[] end = compare.getRangeEnd().toByteArray();
     boolean unbounded = Arrays.equals(end, new byte[] {0});
     return lost.tailMap(from, true).entrySet().stream()
-        .takeWhile(
-            put ->
-                unbounded
-                    || Arrays.equals(put.getKey(), from)
-                    || Arrays.compareUnsigned(put.getKey(), end) < 0)
-        .anyMatch(
-            put ->
-                switch (compare.getTarget()) {
-                  case MOD, LEASE -> false;
-                  case CREATE, VERSION -> !put.getValue().versionKnown();
-                  case VALUE, UNRECOGNIZED -> true;
-                });
+        .takeWhile(put ->
+            unbounded
+                || Arrays.equals(put.getKey(), from)
+                || Arrays.compareUnsigned(put.getKey(), end) < 0)
+        .anyMatch(put ->
+            switch (compare.getTarget()) {
+              case MOD, LEASE -> false;
+              case CREATE, VERSION -> !put.getValue().versionKnown();
+              case VALUE, UNRECOGNIZED -> true;
+            });
   }
 
   /** Describes the first entry whose outcome depends on a damaged value. */

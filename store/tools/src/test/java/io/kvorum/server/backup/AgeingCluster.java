@@ -81,10 +81,8 @@ final class AgeingCluster implements AutoCloseable {
           .toString()
           .lines()
           .filter(line -> line.startsWith("kvorum_duty_overdue"))
-          .filter(
-              line ->
-                  Double.parseDouble(line.substring(line.indexOf(' ')))
-                      > TimeUnit.HOURS.toSeconds(6))
+          .filter(line ->
+              Double.parseDouble(line.substring(line.indexOf(' '))) > TimeUnit.HOURS.toSeconds(6))
           .toList();
     }
   }

@@ -75,16 +75,15 @@ class LargeBackupTest {
   @Test
   void aFullBackupSucceedsIfTheMemberDropsItsLogDuringTheSegments() throws IOException {
     AtomicLong segmentBytes = new AtomicLong();
-    backUpThrough(
-        response -> {
-          if (response instanceof BackupSegmentChunk chunk) {
-            segmentBytes.addAndGet(chunk.getData().size());
-          } else if (response instanceof BackupLogChunk && segmentBytes.get() > VALUE_BYTES) {
-            throw Status.OUT_OF_RANGE
-                .withDescription(Handles.DELTA_GAP + "the log is gone")
-                .asRuntimeException();
-          }
-        });
+    backUpThrough(response -> {
+      if (response instanceof BackupSegmentChunk chunk) {
+        segmentBytes.addAndGet(chunk.getData().size());
+      } else if (response instanceof BackupLogChunk && segmentBytes.get() > VALUE_BYTES) {
+        throw Status.OUT_OF_RANGE
+            .withDescription(Handles.DELTA_GAP + "the log is gone")
+            .asRuntimeException();
+      }
+    });
   }
 
   @Test
@@ -111,14 +110,13 @@ class LargeBackupTest {
     }
     AtomicInteger chunks = new AtomicInteger();
     AtomicInteger begun = new AtomicInteger();
-    backUpThrough(
-        response -> {
-          if (response instanceof BackupBeginResponse) {
-            begun.incrementAndGet();
-          } else if (response instanceof BackupLogChunk && chunks.incrementAndGet() % 2 == 0) {
-            throw Status.ABORTED.asRuntimeException();
-          }
-        });
+    backUpThrough(response -> {
+      if (response instanceof BackupBeginResponse) {
+        begun.incrementAndGet();
+      } else if (response instanceof BackupLogChunk && chunks.incrementAndGet() % 2 == 0) {
+        throw Status.ABORTED.asRuntimeException();
+      }
+    });
     assertThat(begun).hasValue(1);
     assertThat(chunks).hasValueGreaterThan(8);
   }

@@ -114,11 +114,10 @@ class StandbyBackupTest {
         backup("promoted", "delta");
       }
     }
-    hashes.forEach(
-        (revision, hash) ->
-            assertThat(restore(0, revision).get("contentHash").getAsLong())
-                .as("revision " + revision)
-                .isEqualTo(hash));
+    hashes.forEach((revision, hash) ->
+        assertThat(restore(0, revision).get("contentHash").getAsLong())
+            .as("revision " + revision)
+            .isEqualTo(hash));
     assertThat(
             world
                 .run(0, "restore", "--revision=22", "--data-dir=" + temp.resolve("bumped"))

@@ -39,10 +39,8 @@ class EndpointAgreementTest {
   void membersThatChangeInEveryRoundAreNoDisagreement() throws Exception {
     AtomicInteger added = new AtomicInteger();
     assertThat(
-            EndpointAgreement.problems(
-                () ->
-                    List.of(
-                        FIRST, new View("two", "h", 2, "a", "a, b, " + added.incrementAndGet()))))
+            EndpointAgreement.problems(() ->
+                List.of(FIRST, new View("two", "h", 2, "a", "a, b, " + added.incrementAndGet()))))
         .isEmpty();
   }
 }

@@ -43,11 +43,10 @@ class DumpLogCommandTest {
     PrintStream entries = new PrintStream(out, true, UTF_8);
     CommandLine line = new CommandLine(new DumpLogCommand(entries, messages));
     line.setErr(new PrintWriter(messages, true, UTF_8));
-    line.setExecutionExceptionHandler(
-        (failure, ignored, parsed) -> {
-          messages.println(failure.getMessage());
-          return 1;
-        });
+    line.setExecutionExceptionHandler((failure, ignored, parsed) -> {
+      messages.println(failure.getMessage());
+      return 1;
+    });
     return line.execute(List.of(arguments).stream().map(Object::toString).toArray(String[]::new));
   }
 
@@ -55,12 +54,11 @@ class DumpLogCommandTest {
   private List<String> lines() {
     return out.toString(UTF_8)
         .lines()
-        .map(
-            line -> {
-              int request = line.indexOf(' ') + 1;
-              byte[] data = Base64.getDecoder().decode(line.substring(request));
-              return line.substring(0, request) + new String(data, UTF_8);
-            })
+        .map(line -> {
+          int request = line.indexOf(' ') + 1;
+          byte[] data = Base64.getDecoder().decode(line.substring(request));
+          return line.substring(0, request) + new String(data, UTF_8);
+        })
         .toList();
   }
 

@@ -178,11 +178,10 @@ class OfflineDamageTest {
     ByteArrayOutputStream err = new ByteArrayOutputStream();
     PrintStream errors = new PrintStream(err, true, UTF_8);
     CommandLine line = new CommandLine(command.apply(new PrintStream(out, true, UTF_8), errors));
-    line.setExecutionExceptionHandler(
-        (failure, _, _) -> {
-          errors.println(failure);
-          return 1;
-        });
+    line.setExecutionExceptionHandler((failure, _, _) -> {
+      errors.println(failure);
+      return 1;
+    });
     int status = line.execute(arguments);
     assertThat(fingerprint()).isEqualTo(before);
     return new Result(status, out.toString(UTF_8), err.toString(UTF_8));

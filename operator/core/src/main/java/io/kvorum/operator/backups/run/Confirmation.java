@@ -132,10 +132,9 @@ final class Confirmation {
     return pass.seen
         .cluster()
         .filter(_ -> isOpen(pass.status.build()))
-        .flatMap(
-            cluster ->
-                DestinationRules.refusal(
-                    cluster, pass.status.destination(), pass.status.encryptionKeySecretRef()));
+        .flatMap(cluster ->
+            DestinationRules.refusal(
+                cluster, pass.status.destination(), pass.status.encryptionKeySecretRef()));
   }
 
   /** Continues the check of a backup that has no other Job. */
@@ -172,9 +171,8 @@ final class Confirmation {
         .filter(one -> one.getSpec().clusterRef().equals(cluster))
         .filter(one -> open.test(one) && one.known().phase().isFinal())
         .filter(one -> pass.status.destination().equals(one.known().destination()))
-        .filter(
-            one ->
-                pass.status.encryptionKeySecretRef().equals(one.known().encryptionKeySecretRef()))
+        .filter(one ->
+            pass.status.encryptionKeySecretRef().equals(one.known().encryptionKeySecretRef()))
         .toList();
   }
 

@@ -57,10 +57,9 @@ public final class JobScope {
           variables.put("KVORUM_BACKUP_CLOSE_CHAIN", "true");
         }
         claim(seen, seen.backup())
-            .ifPresent(
-                claim ->
-                    variables.put(
-                        "KVORUM_BACKUP_GRACE_WHEN_FULL", isAloneOn(claim, seen) ? "0" : "24h"));
+            .ifPresent(claim ->
+                variables.put(
+                    "KVORUM_BACKUP_GRACE_WHEN_FULL", isAloneOn(claim, seen) ? "0" : "24h"));
         yield variables;
       }
       case DELETE -> {
@@ -74,9 +73,8 @@ public final class JobScope {
             Stream.concat(
                     Stream.of(seen.backup()),
                     seen.ofCluster().stream()
-                        .filter(
-                            one ->
-                                one.known().type() == Type.DELTA && !Provenance.isConfirmed(one)))
+                        .filter(one ->
+                            one.known().type() == Type.DELTA && !Provenance.isConfirmed(one)))
                 .map(one -> one.getMetadata().getName())
                 .limit(LISTED_DELTAS_MAX)
                 .toList();
@@ -119,11 +117,8 @@ public final class JobScope {
   private static Optional<String> claim(BackupObservation seen, KvorumBackup backup) {
     return Optional.ofNullable(backup.known().destination())
         .or(() -> Optional.ofNullable(backup.getSpec().destination()))
-        .or(
-            () ->
-                seen.cluster()
-                    .map(cluster -> cluster.getSpec().backup())
-                    .map(BackupSpec::destination))
+        .or(() ->
+            seen.cluster().map(cluster -> cluster.getSpec().backup()).map(BackupSpec::destination))
         .map(BackupSpec.Destination::pvc)
         .map(pvc -> pvc.claimName());
   }

@@ -141,9 +141,8 @@ public final class NetworkPolicies {
     return new NetworkPolicyEgressRule(
         ports,
         Stream.of(networks)
-            .map(
-                cidr ->
-                    new NetworkPolicyPeer(new IPBlockBuilder().withCidr(cidr).build(), null, null))
+            .map(cidr ->
+                new NetworkPolicyPeer(new IPBlockBuilder().withCidr(cidr).build(), null, null))
             .toList());
   }
 

@@ -44,9 +44,8 @@ final class IntactCopyRemains implements Guard {
   private static boolean isNamedByUser(Situation situation, MemberView target) {
     return target.deletedByUser()
         || situation.observation().operations().stream()
-            .filter(
-                operation ->
-                    operation.getStatus() == null || !operation.getStatus().phase().isFinal())
+            .filter(operation ->
+                operation.getStatus() == null || !operation.getStatus().phase().isFinal())
             .map(operation -> operation.getSpec().replaceMember())
             .anyMatch(wish -> wish != null && wish.member().equals(target.name()));
   }

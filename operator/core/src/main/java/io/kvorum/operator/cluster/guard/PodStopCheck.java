@@ -86,12 +86,11 @@ public final class PodStopCheck {
         .ifPresent(_ -> draft.ended());
     situation
         .operationOf(procedure)
-        .ifPresent(
-            operation ->
-                draft.operation(
-                    operation,
-                    operation.known().phase() == Phase.PENDING ? Phase.REJECTED : Phase.FAILED,
-                    "",
-                    why));
+        .ifPresent(operation ->
+            draft.operation(
+                operation,
+                operation.known().phase() == Phase.PENDING ? Phase.REJECTED : Phase.FAILED,
+                "",
+                why));
   }
 }

@@ -22,38 +22,30 @@ public final class SuccessorAdmitted implements Guard {
   @Override
   public Optional<Blocked> check(Situation situation, Disruption disruption) {
     return situation.observation().placement().rejectedSuccessors().entrySet().stream()
-        .filter(
-            one ->
-                disruption
-                    .target()
-                    .map(MemberView::name)
-                    .equals(Optional.of(one.getKey().member())))
-        .filter(
-            one ->
-                disruption.kind()
-                    == (one.getKey().kind() == Successor.Kind.POD ? Kind.RESTART : Kind.REMOVE))
+        .filter(one ->
+            disruption.target().map(MemberView::name).equals(Optional.of(one.getKey().member())))
+        .filter(one ->
+            disruption.kind()
+                == (one.getKey().kind() == Successor.Kind.POD ? Kind.RESTART : Kind.REMOVE))
         .findFirst()
-        .map(
-            one ->
-                new Blocked(
-                    GuardId.SUCCESSOR_ADMITTED,
-                    "it keeps serving until you correct this: " + one.getValue()));
+        .map(one ->
+            new Blocked(
+                GuardId.SUCCESSOR_ADMITTED,
+                "it keeps serving until you correct this: " + one.getValue()));
   }
 
   /** Returns the successor that the plan relies on, unless its dry run has failed already. */
   public static Optional<Successor> untested(Situation situation, Plan plan) {
     return plan.currentAction()
-        .flatMap(
-            action ->
-                situation
-                    .member(action.member())
-                    .filter(situation::healthy)
-                    .filter(member -> member.voter(situation.listed()))
-                    .flatMap(member -> kind(situation, action, member))
-                    .map(kind -> new Successor(action.member(), kind)))
-        .filter(
-            successor ->
-                !situation.observation().placement().rejectedSuccessors().containsKey(successor));
+        .flatMap(action ->
+            situation
+                .member(action.member())
+                .filter(situation::healthy)
+                .filter(member -> member.voter(situation.listed()))
+                .flatMap(member -> kind(situation, action, member))
+                .map(kind -> new Successor(action.member(), kind)))
+        .filter(successor ->
+            !situation.observation().placement().rejectedSuccessors().containsKey(successor));
   }
 
   private static Optional<Successor.Kind> kind(

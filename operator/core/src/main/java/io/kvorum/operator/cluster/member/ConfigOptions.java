@@ -141,21 +141,20 @@ public final class ConfigOptions {
     SortedMap<String, String> values = new TreeMap<>();
     SortedMap<String, Boolean> gates = new TreeMap<>();
     Map<String, String> effective = effective(config);
-    effective.forEach(
-        (name, value) -> {
-          Option option = KNOWN.getOrDefault(name, new Option("", Change.NO_OPTION, name));
-          if (option.kind().equals("BOOL") && BOOLEANS.containsKey(value)) {
-            if (option.gate()) {
-              gates.put(option.currentName(), BOOLEANS.get(value));
-            } else {
-              values.put(option.currentName(), BOOLEANS.get(value).toString());
-            }
-          } else if (option.kind().equals("GATES") && gates(value).isPresent()) {
-            gates(value).get().forEach(gates::putIfAbsent);
-          } else {
-            values.put(option.currentName(), value);
-          }
-        });
+    effective.forEach((name, value) -> {
+      Option option = KNOWN.getOrDefault(name, new Option("", Change.NO_OPTION, name));
+      if (option.kind().equals("BOOL") && BOOLEANS.containsKey(value)) {
+        if (option.gate()) {
+          gates.put(option.currentName(), BOOLEANS.get(value));
+        } else {
+          values.put(option.currentName(), BOOLEANS.get(value).toString());
+        }
+      } else if (option.kind().equals("GATES") && gates(value).isPresent()) {
+        gates(value).get().forEach(gates::putIfAbsent);
+      } else {
+        values.put(option.currentName(), value);
+      }
+    });
     if (!gates.isEmpty()) {
       values.put(
           GATES,

@@ -22,10 +22,9 @@ public final class Authorship {
   public static boolean isDeployed(HasMetadata resource) {
     return resource.getMetadata().getAnnotations().containsKey("meta.helm.sh/release-name")
         || managers(resource)
-            .anyMatch(
-                entry ->
-                    name(entry).matches("helm.*|argocd.*")
-                        || (applies(entry) && !name(entry).matches("kubectl.*|fabric8.*")));
+            .anyMatch(entry ->
+                name(entry).matches("helm.*|argocd.*")
+                    || (applies(entry) && !name(entry).matches("kubectl.*|fabric8.*")));
   }
 
   private static Stream<ManagedFieldsEntry> managers(HasMetadata resource) {

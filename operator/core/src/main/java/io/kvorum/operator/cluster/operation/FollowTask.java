@@ -22,10 +22,9 @@ record FollowTask(KvorumOperation operation, KvorumOperationSpec.Follow request)
   @Override
   public Optional<String> result(Situation situation) {
     return StandbyFacts.reported(situation)
-        .filter(
-            status ->
-                status.state() == StandbyStatus.State.SEEDING
-                    || status.state() == StandbyStatus.State.FOLLOWING)
+        .filter(status ->
+            status.state() == StandbyStatus.State.SEEDING
+                || status.state() == StandbyStatus.State.FOLLOWING)
         .map(_ -> "the cluster is a read-only standby");
   }
 

@@ -79,16 +79,15 @@ public final class OperationHistory {
     static Optional<Entry> parse(String text) {
       return Optional.of(TEXT.matcher(text))
           .filter(Matcher::matches)
-          .map(
-              parts ->
-                  new Entry(
-                      parts.group(1),
-                      Phase.valueOf(parts.group(2)),
-                      parts.group(3).equals("applied"),
-                      parts.group(4),
-                      parts.group(5),
-                      parts.group(6),
-                      parts.group(7) != null));
+          .map(parts ->
+              new Entry(
+                  parts.group(1),
+                  Phase.valueOf(parts.group(2)),
+                  parts.group(3).equals("applied"),
+                  parts.group(4),
+                  parts.group(5),
+                  parts.group(6),
+                  parts.group(7) != null));
     }
 
     String text() {
@@ -160,16 +159,15 @@ public final class OperationHistory {
         .flatMap(restore -> backups.apply(restore.backupRef()))
         .filter(backup -> backup.known().usable())
         .filter(backup -> Provenance.restorablePoint(backup).isBefore(createdAt(cluster)))
-        .map(
-            _ ->
-                new Verdict(
-                    Phase.REJECTED,
-                    ("its backup is older than this KvorumCluster, so it may have run on an earlier"
-                            + " one; remove it from Git, and to restore that backup, run"
-                            + " %s %s --acknowledge-data-loss")
-                        .formatted(
-                            AdvisedCommand.plugin(cluster, "restore"),
-                            operation.getSpec().restoreInPlace().backupRef())));
+        .map(_ ->
+            new Verdict(
+                Phase.REJECTED,
+                ("its backup is older than this KvorumCluster, so it may have run on an earlier"
+                        + " one; remove it from Git, and to restore that backup, run"
+                        + " %s %s --acknowledge-data-loss")
+                    .formatted(
+                        AdvisedCommand.plugin(cluster, "restore"),
+                        operation.getSpec().restoreInPlace().backupRef())));
   }
 
   /** A sync gets the first result. Whoever requests it again expects a run, and is refused. */

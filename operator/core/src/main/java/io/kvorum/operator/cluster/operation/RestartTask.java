@@ -36,15 +36,13 @@ record RestartTask(KvorumOperation operation, KvorumOperationSpec.Restart reques
   @Override
   public Optional<String> refusal(Situation situation) {
     return request.members().stream()
-        .filter(
-            name ->
-                !started() && situation.member(name).filter(member -> member.voter(true)).isEmpty())
+        .filter(name ->
+            !started() && situation.member(name).filter(member -> member.voter(true)).isEmpty())
         .findFirst()
-        .map(
-            name ->
-                situation.member(name).isEmpty()
-                    ? "there is no member " + name
-                    : name + " is not a voter");
+        .map(name ->
+            situation.member(name).isEmpty()
+                ? "there is no member " + name
+                : name + " is not a voter");
   }
 
   @Override

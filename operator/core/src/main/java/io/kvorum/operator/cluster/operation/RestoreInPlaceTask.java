@@ -27,12 +27,11 @@ public record RestoreInPlaceTask(
     return Tasks.growing(situation).stream()
         .filter(other -> request.equals(other.operation().getSpec().restoreInPlace()))
         .findFirst()
-        .map(
-            other ->
-                "the operation "
-                    + other.name()
-                    + " has just restored this backup; to restore it again, wait until that"
-                    + " operation has ended")
+        .map(other ->
+            "the operation "
+                + other.name()
+                + " has just restored this backup; to restore it again, wait until that"
+                + " operation has ended")
         .or(() -> RestoreInPlace.refusal(situation, request));
   }
 

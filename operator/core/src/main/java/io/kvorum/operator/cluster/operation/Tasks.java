@@ -129,10 +129,8 @@ public final class Tasks {
   /** Ends the task if it cannot succeed, and returns whether it did. */
   public static boolean refuse(Situation situation, Task task, Draft draft) {
     Optional<String> refusal = task.refusal(situation);
-    refusal.ifPresent(
-        why ->
-            draft.operation(
-                task.operation(), task.started() ? Phase.FAILED : Phase.REJECTED, "", why));
+    refusal.ifPresent(why ->
+        draft.operation(task.operation(), task.started() ? Phase.FAILED : Phase.REJECTED, "", why));
     return refusal.isPresent();
   }
 

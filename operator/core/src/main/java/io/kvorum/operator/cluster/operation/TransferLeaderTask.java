@@ -25,9 +25,8 @@ record TransferLeaderTask(KvorumOperation operation, KvorumOperationSpec.Transfe
   public Optional<String> result(Situation situation) {
     return situation
         .leading()
-        .filter(
-            leader ->
-                Tasks.procedureSucceeded(situation, this) || leader.name().equals(successor()))
+        .filter(leader ->
+            Tasks.procedureSucceeded(situation, this) || leader.name().equals(successor()))
         .map(leader -> leader.name() + " leads");
   }
 

@@ -71,9 +71,8 @@ record VerifyBackupTask(KvorumOperation operation, KvorumOperationSpec.VerifyBac
     List<KvorumBackup> all = situation.observation().backups().all();
     String name = request.backupRef();
     return DeltaIndex.find(name, all)
-        .map(
-            one ->
-                one.known().artefact() == null ? DeltaIndex.recorded(name, all).orElse(one) : one);
+        .map(one ->
+            one.known().artefact() == null ? DeltaIndex.recorded(name, all).orElse(one) : one);
   }
 
   private Optional<Verification> verification(KvorumBackup backup) {

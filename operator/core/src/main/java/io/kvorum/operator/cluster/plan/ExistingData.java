@@ -76,11 +76,10 @@ public final class ExistingData {
     // are empty.
     List<Volume> filled =
         candidates.stream()
-            .filter(
-                volume ->
-                    volume.clusterId() != 0
-                        || recorded.stream()
-                            .noneMatch(other -> other.creator().equals(volume.creator())))
+            .filter(volume ->
+                volume.clusterId() != 0
+                    || recorded.stream()
+                        .noneMatch(other -> other.creator().equals(volume.creator())))
             .toList();
     if (filled.stream().map(Volume::origin).distinct().count() > 1) {
       return new Undecided(
@@ -100,11 +99,10 @@ public final class ExistingData {
       return List.of();
     }
     return spare(situation).stream()
-        .filter(
-            volume ->
-                volume.state() != State.FORMER
-                    && volume.clusterId() != situation.clusterId()
-                    && !isOwn(situation, volume))
+        .filter(volume ->
+            volume.state() != State.FORMER
+                && volume.clusterId() != situation.clusterId()
+                && !isOwn(situation, volume))
         .toList();
   }
 
@@ -153,14 +151,12 @@ public final class ExistingData {
   /** Returns a PVC that is recorded as in use by this cluster and has no KvorumMember. */
   public static Optional<Volume> withoutMember(Situation situation) {
     return spare(situation).stream()
-        .filter(
-            volume ->
-                volume.state() == State.LIVE
-                    && volume.clusterId() != 0
-                    && volume.clusterId() == situation.clusterId())
-        .filter(
-            volume ->
-                volume.otherPeerUrl().isEmpty() && situation.member(volume.member()).isEmpty())
+        .filter(volume ->
+            volume.state() == State.LIVE
+                && volume.clusterId() != 0
+                && volume.clusterId() == situation.clusterId())
+        .filter(volume ->
+            volume.otherPeerUrl().isEmpty() && situation.member(volume.member()).isEmpty())
         .findFirst();
   }
 
@@ -168,12 +164,11 @@ public final class ExistingData {
   public static Optional<Volume> volumeOf(Situation situation, String member, long clusterId) {
     return spare(situation).stream()
         .filter(volume -> volume.member().equals(member) && volume.otherPeerUrl().isEmpty())
-        .filter(
-            volume ->
-                volume.clusterId() == clusterId
-                    || (volume.clusterId() == 0
-                        && volume.state() == State.LIVE
-                        && hasKnownCreator(situation, volume)))
+        .filter(volume ->
+            volume.clusterId() == clusterId
+                || (volume.clusterId() == 0
+                    && volume.state() == State.LIVE
+                    && hasKnownCreator(situation, volume)))
         .findFirst();
   }
 
@@ -187,10 +182,8 @@ public final class ExistingData {
    */
   private static List<Volume> spare(Situation situation) {
     return situation.observation().inventory().volumes().stream()
-        .filter(
-            volume ->
-                !isUsed(situation, volume)
-                    && !(isOwn(situation, volume) && volume.clusterId() == 0))
+        .filter(volume ->
+            !isUsed(situation, volume) && !(isOwn(situation, volume) && volume.clusterId() == 0))
         .toList();
   }
 

@@ -42,18 +42,17 @@ public final class HealthEvents {
     MemberDiagnosis.outOfMemoryTermination(member)
         .map(ended -> Api.time(ended.finishedAt()))
         .filter(at -> !at.equals(member.status().lastOutOfMemory()))
-        .ifPresent(
-            at -> {
-              draft.event(
-                  EventReason.MEMBER_OUT_OF_MEMORY,
-                  member.name(),
-                  MemberDiagnosis.outOfMemory(member).orElseThrow());
-              draft.member(
-                  member.name(),
-                  KvorumMemberStatusBuilder.builder(draft.member(member.name()))
-                      .lastOutOfMemory(at)
-                      .build());
-            });
+        .ifPresent(at -> {
+          draft.event(
+              EventReason.MEMBER_OUT_OF_MEMORY,
+              member.name(),
+              MemberDiagnosis.outOfMemory(member).orElseThrow());
+          draft.member(
+              member.name(),
+              KvorumMemberStatusBuilder.builder(draft.member(member.name()))
+                  .lastOutOfMemory(at)
+                  .build());
+        });
   }
 
   private static void unreachable(Situation situation, MemberView member, Draft draft) {

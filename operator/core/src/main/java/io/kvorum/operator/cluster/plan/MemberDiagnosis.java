@@ -106,11 +106,10 @@ public final class MemberDiagnosis {
     return name
         + " runs but is not ready"
         + pod.lastTermination()
-            .map(
-                ended ->
-                    ", after it ended with exit code "
-                        + ended.exitCode()
-                        + (ended.message().isEmpty() ? "" : ": " + lastLine(ended)))
+            .map(ended ->
+                ", after it ended with exit code "
+                    + ended.exitCode()
+                    + (ended.message().isEmpty() ? "" : ": " + lastLine(ended)))
             .orElse("");
   }
 
@@ -156,24 +155,23 @@ public final class MemberDiagnosis {
   /** Describes {@link #outOfMemoryTermination} with the limit and the remedy. */
   static Optional<String> outOfMemory(MemberView member) {
     return outOfMemoryTermination(member)
-        .map(
-            ended -> {
-              PodState pod = member.pod().orElseThrow();
-              String what =
-                  member.name()
-                      + (killed(ended) ? " was OOMKilled" : " ended with an OutOfMemoryError");
-              String restarts = " (restarts: " + pod.restarts() + ")";
-              return pod.memoryLimitBytes() == 0
-                  ? what
-                      + " without a memory limit"
-                      + restarts
-                      + "; raise spec.resources.requests.memory, or use a node with more memory"
-                  : what
-                      + " at its memory limit of "
-                      + Sizes.text(pod.memoryLimitBytes())
-                      + restarts
-                      + "; raise spec.resources.limits.memory";
-            });
+        .map(ended -> {
+          PodState pod = member.pod().orElseThrow();
+          String what =
+              member.name()
+                  + (killed(ended) ? " was OOMKilled" : " ended with an OutOfMemoryError");
+          String restarts = " (restarts: " + pod.restarts() + ")";
+          return pod.memoryLimitBytes() == 0
+              ? what
+                  + " without a memory limit"
+                  + restarts
+                  + "; raise spec.resources.requests.memory, or use a node with more memory"
+              : what
+                  + " at its memory limit of "
+                  + Sizes.text(pod.memoryLimitBytes())
+                  + restarts
+                  + "; raise spec.resources.limits.memory";
+        });
   }
 
   /** Like {@link #outOfMemory}, but empty once the member has run for ten minutes since. */
@@ -201,14 +199,11 @@ public final class MemberDiagnosis {
     }
     boolean lasting =
         storedReachable(member)
-            .filter(
-                before ->
-                    before.status() == Status.FALSE
-                        || (before.status() == Status.UNKNOWN
-                            && situation
-                                    .since(before.lastTransitionTime())
-                                    .compareTo(UNREACHABLE_AFTER)
-                                >= 0))
+            .filter(before ->
+                before.status() == Status.FALSE
+                    || (before.status() == Status.UNKNOWN
+                        && situation.since(before.lastTransitionTime()).compareTo(UNREACHABLE_AFTER)
+                            >= 0))
             .isPresent();
     return Optional.of(lasting ? Status.FALSE : Status.UNKNOWN);
   }

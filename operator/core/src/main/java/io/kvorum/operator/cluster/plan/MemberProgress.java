@@ -125,32 +125,28 @@ public final class MemberProgress {
 
   private static Optional<String> describe(Situation situation, MemberView member) {
     return condition(situation, member)
-        .filter(
-            found ->
-                found.status() == Status.TRUE
-                    || (found.reason().equals(STALLED) && member.pod().isPresent()))
-        .map(
-            found ->
-                member.name()
-                    + ": "
-                    + found.message()
-                    + (found.status() == Status.TRUE
-                        ? ""
-                        : ", no progress since " + found.lastTransitionTime()));
+        .filter(found ->
+            found.status() == Status.TRUE
+                || (found.reason().equals(STALLED) && member.pod().isPresent()))
+        .map(found ->
+            member.name()
+                + ": "
+                + found.message()
+                + (found.status() == Status.TRUE
+                    ? ""
+                    : ", no progress since " + found.lastTransitionTime()));
   }
 
   private static Optional<Instant> lastAdvance(Situation situation, MemberView member) {
     return observed(situation, member)
         .map(Advance::at)
-        .or(
-            () ->
-                member
-                    .condition(CONDITION)
-                    .flatMap(
-                        found ->
-                            found.status() == Status.TRUE
-                                ? Optional.of(situation.at())
-                                : Api.time(found.lastTransitionTime())));
+        .or(() ->
+            member
+                .condition(CONDITION)
+                .flatMap(found ->
+                    found.status() == Status.TRUE
+                        ? Optional.of(situation.at())
+                        : Api.time(found.lastTransitionTime())));
   }
 
   private static Optional<Advance> observed(Situation situation, MemberView member) {

@@ -75,15 +75,14 @@ public final class MemberRepairs {
     RepairReport report = member.answer().get().repairs();
     return report
         .describeHistory()
-        .map(
-            text ->
-                new Condition(
-                    REPAIRED,
-                    Status.TRUE,
-                    report.repeats() ? REPEAT : REPAIRED,
-                    member.name() + " " + text,
-                    Api.time(report.finished().getLast().at()),
-                    null));
+        .map(text ->
+            new Condition(
+                REPAIRED,
+                Status.TRUE,
+                report.repeats() ? REPEAT : REPAIRED,
+                member.name() + " " + text,
+                Api.time(report.finished().getLast().at()),
+                null));
   }
 
   /** Describes the member's unrepaired damage, beginning with its name. */
@@ -104,11 +103,10 @@ public final class MemberRepairs {
   public static boolean hasFailed(Situation situation, MemberView member) {
     Duration limit = situation.spec().healing().untilReplace();
     return damage(situation, member)
-            .filter(
-                found ->
-                    MemberProgress.stalledFor(situation, member, found.lastTransitionTime())
-                            .compareTo(limit)
-                        >= 0)
+            .filter(found ->
+                MemberProgress.stalledFor(situation, member, found.lastTransitionTime())
+                        .compareTo(limit)
+                    >= 0)
             .isPresent()
         && situation.voters().stream()
             .filter(other -> !other.name().equals(member.name()))
@@ -142,12 +140,9 @@ public final class MemberRepairs {
             .orElse(Instant.MIN);
     report(member).finished().stream()
         .filter(repair -> repair.at().isAfter(announced))
-        .forEach(
-            repair ->
-                draft.event(
-                    EventReason.DATA_REPAIRED,
-                    member.name(),
-                    member.name() + " " + repair.describe()));
+        .forEach(repair ->
+            draft.event(
+                EventReason.DATA_REPAIRED, member.name(), member.name() + " " + repair.describe()));
     newReason(repaired(member), member, REPEAT)
         .ifPresent(text -> draft.event(EventReason.REPAIRS_REPEAT, member.name(), text));
     newReason(intact(situation, member), member, WAITING)
@@ -157,12 +152,11 @@ public final class MemberRepairs {
   private static Optional<String> newReason(
       Optional<Condition> now, MemberView member, String reason) {
     return now.filter(found -> found.reason().equals(reason))
-        .filter(
-            found ->
-                member
-                    .condition(found.type())
-                    .filter(before -> before.reason().equals(reason))
-                    .isEmpty())
+        .filter(found ->
+            member
+                .condition(found.type())
+                .filter(before -> before.reason().equals(reason))
+                .isEmpty())
         .map(Condition::message);
   }
 

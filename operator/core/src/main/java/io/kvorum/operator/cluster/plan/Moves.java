@@ -135,10 +135,8 @@ public final class Moves {
   private boolean isBetter(MemberView voter, Node from, Node to) {
     return keys.stream().allMatch(key -> sharing(voter, to, key) <= sharing(voter, from, key))
         && keys.stream()
-            .anyMatch(
-                key ->
-                    domain(to, key).isPresent()
-                        && sharing(voter, to, key) < sharing(voter, from, key));
+            .anyMatch(key ->
+                domain(to, key).isPresent() && sharing(voter, to, key) < sharing(voter, from, key));
   }
 
   private long crowding(MemberView member, Node node) {

@@ -25,14 +25,13 @@ public record PendingInspections(Situation situation, List<MemberView> members) 
     return "not inspected yet: "
         + members.stream()
             .map(MemberView::name)
-            .map(
-                name ->
-                    problems().containsKey(name)
-                        ? name
-                            + " ("
-                            + Text.bytes(problems().get(name), PROBLEMS_BYTES / members.size())
-                            + ")"
-                        : name)
+            .map(name ->
+                problems().containsKey(name)
+                    ? name
+                        + " ("
+                        + Text.bytes(problems().get(name), PROBLEMS_BYTES / members.size())
+                        + ")"
+                    : name)
             .collect(Collectors.joining(", "));
   }
 

@@ -101,15 +101,14 @@ public final class Rollback {
     Optional<MinorVersion> wanted = MinorVersion.parse(version);
     return level(situation)
         .filter(level -> wanted.filter(minor -> minor.isBefore(level.needs())).isPresent())
-        .map(
-            level ->
-                "the cluster cannot return to version "
-                    + version
-                    + "; "
-                    + level.describe()
-                    + "; set spec.version back to "
-                    + newestVersion(situation).orElse(level.needs().toString())
-                    + ", or restore a backup into a new cluster");
+        .map(level ->
+            "the cluster cannot return to version "
+                + version
+                + "; "
+                + level.describe()
+                + "; set spec.version back to "
+                + newestVersion(situation).orElse(level.needs().toString())
+                + ", or restore a backup into a new cluster");
   }
 
   /** Returns why a rollback to this version must not begin yet, or empty if it is no rollback. */
@@ -186,11 +185,10 @@ public final class Rollback {
     int number = answer.featureLevel();
     return MinorVersion.parse(answer.kvorumVersion())
         .filter(_ -> number > 0)
-        .map(
-            running -> {
-              MinorVersion first = FIRST_RELEASES.getOrDefault(number, running);
-              return new Level(number, running.isBefore(first) ? running : first);
-            });
+        .map(running -> {
+          MinorVersion first = FIRST_RELEASES.getOrDefault(number, running);
+          return new Level(number, running.isBefore(first) ? running : first);
+        });
   }
 
   private static Optional<Level> stored(KvorumClusterStatus status) {

@@ -114,11 +114,10 @@ public final class StandbyFacts {
             .orElse(before.map(StandbyStatus::authEnabled).orElse(false)));
     StandbyStatus fresh = next.updateTime(before.map(StandbyStatus::updateTime).orElse("")).build();
     return before
-        .filter(
-            old ->
-                old.equals(fresh)
-                    || (differsOnlyInNumbers(old, fresh)
-                        && situation.since(old.updateTime()).abs().compareTo(REFRESH) < 0))
+        .filter(old ->
+            old.equals(fresh)
+                || (differsOnlyInNumbers(old, fresh)
+                    && situation.since(old.updateTime()).abs().compareTo(REFRESH) < 0))
         .or(() -> Optional.of(next.updateTime(Api.time(situation.at())).build()));
   }
 
@@ -138,21 +137,20 @@ public final class StandbyFacts {
               Status.UNKNOWN, Reason.NO_LEADER, "no leader reports the state of the standby"));
     }
     return status(situation)
-        .flatMap(
-            status ->
-                switch (status.state()) {
-                  case PROMOTED -> Optional.empty();
-                  case FOLLOWING -> Optional.of(following(situation, status));
-                  case SEEDING -> loading(situation, status);
-                  case DIVERGED -> no(Reason.DIVERGED, diverged(situation, status));
-                  case NONE ->
-                      no(
-                          Reason.NOT_FOLLOWING,
-                          "the cluster has spec.standby, but it has its own data or a version"
-                              + " without standbys, and accepts writes; run "
-                              + AdvisedCommand.plugin(situation.cluster(), "follow")
-                              + ", or remove spec.standby");
-                });
+        .flatMap(status ->
+            switch (status.state()) {
+              case PROMOTED -> Optional.empty();
+              case FOLLOWING -> Optional.of(following(situation, status));
+              case SEEDING -> loading(situation, status);
+              case DIVERGED -> no(Reason.DIVERGED, diverged(situation, status));
+              case NONE ->
+                  no(
+                      Reason.NOT_FOLLOWING,
+                      "the cluster has spec.standby, but it has its own data or a version"
+                          + " without standbys, and accepts writes; run "
+                          + AdvisedCommand.plugin(situation.cluster(), "follow")
+                          + ", or remove spec.standby");
+            });
   }
 
   private static Optional<Health> loading(Situation situation, StandbyStatus status) {

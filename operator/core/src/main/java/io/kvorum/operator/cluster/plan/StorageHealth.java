@@ -60,10 +60,9 @@ public record StorageHealth(StorageState state, String message) {
     // Only its source compacts a standby.
     boolean compactable = !StandbyFacts.readOnly(situation);
     return answers(situation).stream()
-        .anyMatch(
-            answer ->
-                (compactable && !answer.capacity().map(Capacity::compacted).orElse(false))
-                    || answer.inUseBytes() < answer.databaseBytes() / 10 * 9);
+        .anyMatch(answer ->
+            (compactable && !answer.capacity().map(Capacity::compacted).orElse(false))
+                || answer.inUseBytes() < answer.databaseBytes() / 10 * 9);
   }
 
   /** Says that the StorageClass of the specification does not exist, and what to do. */
@@ -204,23 +203,21 @@ public record StorageHealth(StorageState state, String message) {
 
   private static String enlarge(Situation situation) {
     return resizeProblem(situation)
-        .map(
-            problem ->
-                "delete keys and compact, or set another spec.storage.storageClassName, because a"
-                    + " larger volume was refused for "
-                    + problem)
+        .map(problem ->
+            "delete keys and compact, or set another spec.storage.storageClassName, because a"
+                + " larger volume was refused for "
+                + problem)
         .orElse("raise spec.storage.size, or delete keys and compact");
   }
 
   private static Optional<String> resizeProblem(Situation situation) {
     return situation.members().stream()
-        .flatMap(
-            member ->
-                member
-                    .claim()
-                    .flatMap(claim -> claim.resizeProblem())
-                    .map(problem -> member.name() + ": " + problem.message())
-                    .stream())
+        .flatMap(member ->
+            member
+                .claim()
+                .flatMap(claim -> claim.resizeProblem())
+                .map(problem -> member.name() + ": " + problem.message())
+                .stream())
         .findFirst();
   }
 

@@ -80,18 +80,15 @@ public final class VolumeGrowth {
         && member.pod().isEmpty()
         && situation
             .currentAction()
-            .filter(
-                action ->
-                    action.type() == CurrentAction.Type.RESTART_MEMBER
-                        && action.member().equals(member.name()))
-            .filter(
-                action ->
-                    action.cause() == CurrentAction.Cause.FILE_SYSTEM_RESIZE_PENDING
-                        || inUseSince(situation, member).isPresent())
-            .filter(
-                action ->
-                    action.step().equals("Stop")
-                        && situation.since(action.stepSince()).compareTo(DETACHED_MAX) < 0)
+            .filter(action ->
+                action.type() == CurrentAction.Type.RESTART_MEMBER
+                    && action.member().equals(member.name()))
+            .filter(action ->
+                action.cause() == CurrentAction.Cause.FILE_SYSTEM_RESIZE_PENDING
+                    || inUseSince(situation, member).isPresent())
+            .filter(action ->
+                action.step().equals("Stop")
+                    && situation.since(action.stepSince()).compareTo(DETACHED_MAX) < 0)
             .isPresent();
   }
 

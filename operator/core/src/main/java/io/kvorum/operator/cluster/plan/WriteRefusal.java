@@ -31,13 +31,12 @@ public record WriteRefusal(String reason, String message) {
     }
     List<String> full =
         situation.voters().stream()
-            .filter(
-                voter ->
-                    voter
-                        .answer()
-                        .flatMap(MemberAnswer::capacity)
-                        .filter(Capacity::heapFull)
-                        .isPresent())
+            .filter(voter ->
+                voter
+                    .answer()
+                    .flatMap(MemberAnswer::capacity)
+                    .filter(Capacity::heapFull)
+                    .isPresent())
             .map(MemberView::name)
             .toList();
     return full.isEmpty()

@@ -53,11 +53,10 @@ final class ClosingBackup {
       // It would otherwise be taken later, from the restored data.
       backup
           .filter(one -> !one.known().phase().isFinal())
-          .ifPresent(
-              one ->
-                  draft.act(
-                      new Action.DeleteBackup(
-                          new BackupAction.DeleteBackup(name, one.getMetadata().getUid()))));
+          .ifPresent(one ->
+              draft.act(
+                  new Action.DeleteBackup(
+                      new BackupAction.DeleteBackup(name, one.getMetadata().getUid()))));
       return Optional.of("no backup has their last writes, because " + obstacle.get());
     }
     draft.progress(
@@ -97,11 +96,10 @@ final class ClosingBackup {
     }
     return backup
         .map(KvorumBackup::known)
-        .filter(
-            status ->
-                status.phase().isFinal()
-                    || !status.retryAfter().isEmpty()
-                    || status.reason().equals(Turns.STALLED))
+        .filter(status ->
+            status.phase().isFinal()
+                || !status.retryAfter().isEmpty()
+                || status.reason().equals(Turns.STALLED))
         .map(status -> "its Job has failed or is stalled: " + status.message());
   }
 }

@@ -102,17 +102,15 @@ public final class RestoreInPlace implements Procedure {
     }
     List<KvorumBackup> backups = situation.observation().backups().all();
     return BackupFacts.restoreRefusal(situation, request.backupRef())
-        .or(
-            () ->
-                DeltaIndex.find(request.backupRef(), backups)
-                    .flatMap(Chains::claim)
-                    .filter(situation.observation().backups().lostClaims()::contains)
-                    .map(
-                        claim ->
-                            "the PVC "
-                                + claim
-                                + " with this backup is gone or being deleted; choose another"
-                                + " backup"))
+        .or(() ->
+            DeltaIndex.find(request.backupRef(), backups)
+                .flatMap(Chains::claim)
+                .filter(situation.observation().backups().lostClaims()::contains)
+                .map(claim ->
+                    "the PVC "
+                        + claim
+                        + " with this backup is gone or being deleted; choose another"
+                        + " backup"))
         .or(() -> Places.uncovered(request.backupRef(), found.restore().get(), backups))
         .or(() -> stopRefusal(situation, ""));
   }
@@ -129,17 +127,15 @@ public final class RestoreInPlace implements Procedure {
               + " or turn them off and delete their Node objects, and request the restore again");
     }
     return situation.members().stream()
-        .filter(
-            member ->
-                !member.name().equals(newMember)
-                    && member.podHoldsVolume()
-                    && !member.pod().orElseThrow().terminating())
+        .filter(member ->
+            !member.name().equals(newMember)
+                && member.podHoldsVolume()
+                && !member.pod().orElseThrow().terminating())
         .findFirst()
-        .map(
-            member ->
-                VolumeHealth.describe(member)
-                    + ", so the member could not start again; wait until it is replaced, or delete"
-                    + " its pod yourself to give up this copy of the data");
+        .map(member ->
+            VolumeHealth.describe(member)
+                + ", so the member could not start again; wait until it is replaced, or delete"
+                + " its pod yourself to give up this copy of the data");
   }
 
   /** Begins the procedure. The caller has asked {@link #refusal}. */
@@ -185,11 +181,10 @@ public final class RestoreInPlace implements Procedure {
   private static String keptMember(Situation situation) {
     return situation
         .leading()
-        .or(
-            () ->
-                situation.members().stream()
-                    .filter(member -> !member.volumeLost() && member.id() != 0)
-                    .findFirst())
+        .or(() ->
+            situation.members().stream()
+                .filter(member -> !member.volumeLost() && member.id() != 0)
+                .findFirst())
         .map(MemberView::name)
         .orElse("");
   }
@@ -332,10 +327,9 @@ public final class RestoreInPlace implements Procedure {
                 .flatMap(MemberView::pod)
                 .filter(PodState::restored)
                 .flatMap(PodState::lastTermination)
-                .filter(
-                    ended ->
-                        ended.finishedAt().isAfter(Instant.EPOCH)
-                            && ended.finishedAt().plus(deadline).isBefore(situation.at()))
+                .filter(ended ->
+                    ended.finishedAt().isAfter(Instant.EPOCH)
+                        && ended.finishedAt().plus(deadline).isBefore(situation.at()))
                 .isPresent();
     Duration stalled =
         member
@@ -450,10 +444,9 @@ public final class RestoreInPlace implements Procedure {
       Situation situation, CurrentAction action, MemberView member, Draft draft) {
     List<PodState> left =
         situation.observation().pods().stream()
-            .filter(
-                pod ->
-                    !pod.terminating()
-                        || situation.member(pod.member()).filter(MemberView::unreachable).isEmpty())
+            .filter(pod ->
+                !pod.terminating()
+                    || situation.member(pod.member()).filter(MemberView::unreachable).isEmpty())
             .toList();
     if (left.isEmpty()) {
       start(situation, Steps.to(action, START, situation.at()), member, draft);
@@ -565,17 +558,16 @@ public final class RestoreInPlace implements Procedure {
     }
     draft.memory().recovered(action.operation());
     draft.memory().quorumLostSince("");
-    operation.ifPresent(
-        done ->
-            Aftermath.begin(
-                situation,
-                done,
-                draft,
-                "restored from KvorumBackup "
-                    + done.getSpec().restoreInPlace().backupRef()
-                    + " as "
-                    + action.member()
-                    + (kept.isEmpty() ? "" : ", the volume of " + kept + " is kept")));
+    operation.ifPresent(done ->
+        Aftermath.begin(
+            situation,
+            done,
+            draft,
+            "restored from KvorumBackup "
+                + done.getSpec().restoreInPlace().backupRef()
+                + " as "
+                + action.member()
+                + (kept.isEmpty() ? "" : ", the volume of " + kept + " is kept")));
     draft.succeeded();
   }
 

@@ -46,12 +46,8 @@ public final class OperationStatuses {
     for (Task.Lane lane : Task.Lane.values()) {
       List<Task> tasks =
           Tasks.waiting(situation, lane).stream()
-              .filter(
-                  task ->
-                      !statuses
-                          .getOrDefault(task.name(), task.operation().known())
-                          .phase()
-                          .isFinal())
+              .filter(task ->
+                  !statuses.getOrDefault(task.name(), task.operation().known()).phase().isFinal())
               .toList();
       for (Task task : tasks) {
         KvorumOperationStatus before = statuses.getOrDefault(task.name(), task.operation().known());

@@ -111,21 +111,19 @@ final class AgentResources {
       long storageBytes,
       List<LimitRange> ranges) {
     AgentResources sizing = new AgentResources(requestedResources);
-    RANGES.forEach(
-        (resource, usual) -> {
-          Range range =
-              resource.equals(STORAGE)
-                  ? usual.atLeast(
-                      new Quantity(
-                          LimitRangeBounds.text(resource, BigDecimal.valueOf(storageBytes))))
-                  : usual;
-          if (isGuaranteed(spec) && QOS_RESOURCES.contains(resource)) {
-            sizing.guarantee(resource, range);
-          }
-          sizing.matchOtherContainers(spec, resource, range);
-          LimitRangeBounds.of(resource, spec, ranges)
-              .ifPresent(bounds -> sizing.fitInto(bounds, resource, range));
-        });
+    RANGES.forEach((resource, usual) -> {
+      Range range =
+          resource.equals(STORAGE)
+              ? usual.atLeast(
+                  new Quantity(LimitRangeBounds.text(resource, BigDecimal.valueOf(storageBytes))))
+              : usual;
+      if (isGuaranteed(spec) && QOS_RESOURCES.contains(resource)) {
+        sizing.guarantee(resource, range);
+      }
+      sizing.matchOtherContainers(spec, resource, range);
+      LimitRangeBounds.of(resource, spec, ranges)
+          .ifPresent(bounds -> sizing.fitInto(bounds, resource, range));
+    });
     return new Result(
         new ResourceRequirementsBuilder(requestedResources)
             .withRequests(sizing.requests)
@@ -171,13 +169,12 @@ final class AgentResources {
         amount(spec.getResources(), ResourceRequirements::getLimits, resource);
     podLevel
         .or(() -> largest(spec, ResourceRequirements::getLimits, resource))
-        .ifPresent(
-            others -> {
-              Quantity request = requests.getOrDefault(resource, range.request());
-              Quantity limit = range.limit(others);
-              requests.put(resource, request);
-              limits.put(resource, BY_AMOUNT.compare(request, limit) > 0 ? request : limit);
-            });
+        .ifPresent(others -> {
+          Quantity request = requests.getOrDefault(resource, range.request());
+          Quantity limit = range.limit(others);
+          requests.put(resource, request);
+          limits.put(resource, BY_AMOUNT.compare(request, limit) > 0 ? request : limit);
+        });
     if (largest(spec, ResourceRequirements::getRequests, resource).isPresent()) {
       requests.putIfAbsent(resource, range.request());
     }

@@ -33,14 +33,13 @@ public final class Annotations {
               (key.equals(InjectionKeys.REGISTER_METADATA) ? SECOND_PAIR : ODD_PREFIX)
                   .asPredicate())
           .findFirst()
-          .ifPresent(
-              item ->
-                  warnings.add(
-                      key
-                          + ": \""
-                          + item
-                          + "\" is taken literally as one item; separate items only with commas or"
-                          + " newlines"));
+          .ifPresent(item ->
+              warnings.add(
+                  key
+                      + ": \""
+                      + item
+                      + "\" is taken literally as one item; separate items only with commas or"
+                      + " newlines"));
     }
     return warnings;
   }

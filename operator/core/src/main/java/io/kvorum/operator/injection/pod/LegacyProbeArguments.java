@@ -56,9 +56,8 @@ final class LegacyProbeArguments {
     int period = Math.clamp(probe.map(Probe::getPeriodSeconds).orElse(1), 1, PERIOD_SECONDS_MAX);
     return Stream.concat(
             url
-                .filter(
-                    text ->
-                        !text.equals("tcp://127.0.0.1:" + port.number()) || text.equals(annotated))
+                .filter(text ->
+                    !text.equals("tcp://127.0.0.1:" + port.number()) || text.equals(annotated))
                 .stream()
                 .map(text -> "--readiness=" + ContainerArguments.literal(text)),
             Stream.of("--readiness-period=" + period + "s"))

@@ -106,14 +106,13 @@ record LimitRangeBounds(
 
   private static boolean concerns(LimitRangeItem item, String resource) {
     return Stream.of(CONTAINER, POD)
-        .flatMap(
-            type ->
-                Stream.<Function<LimitRangeItem, Map<String, Quantity>>>of(
-                        LimitRangeItem::getMin,
-                        LimitRangeItem::getMax,
-                        LimitRangeItem::getMaxLimitRequestRatio,
-                        LimitRangeItem::getDefault)
-                    .flatMap(kind -> amounts(List.of(item), type, kind, resource)))
+        .flatMap(type ->
+            Stream.<Function<LimitRangeItem, Map<String, Quantity>>>of(
+                    LimitRangeItem::getMin,
+                    LimitRangeItem::getMax,
+                    LimitRangeItem::getMaxLimitRequestRatio,
+                    LimitRangeItem::getDefault)
+                .flatMap(kind -> amounts(List.of(item), type, kind, resource)))
         .findAny()
         .isPresent();
   }

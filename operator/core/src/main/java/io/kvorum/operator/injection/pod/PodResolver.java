@@ -73,10 +73,9 @@ record PodResolver(List<String> upstreams, PodDNSConfig config) {
         obstacleInPod(spec)
             .or(() -> obstacleInCluster(spec, namespace, cluster))
             .or(() -> obstacleInSettings(original))
-            .or(
-                () ->
-                    Optional.of(LOOP)
-                        .filter(_ -> ServiceMesh.capturesForwardedQueries(spec, fallback)));
+            .or(() ->
+                Optional.of(LOOP)
+                    .filter(_ -> ServiceMesh.capturesForwardedQueries(spec, fallback)));
     if (obstacle.isPresent()) {
       warnings.accept(InjectionKeys.DNS + " is ignored, because " + obstacle.get());
       return Optional.empty();
@@ -90,13 +89,12 @@ record PodResolver(List<String> upstreams, PodDNSConfig config) {
     }
     containers(spec)
         .filter(PodResolver::hasOwnResolvConf)
-        .forEach(
-            container ->
-                warnings.accept(
-                    InjectionKeys.DNS
-                        + " does not affect the container "
-                        + container.getName()
-                        + ", because it mounts its own /etc/resolv.conf"));
+        .forEach(container ->
+            warnings.accept(
+                InjectionKeys.DNS
+                    + " does not affect the container "
+                    + container.getName()
+                    + ", because it mounts its own /etc/resolv.conf"));
     List<String> upstreams = original.getNameservers();
     List<String> nameservers = afterAgent(fallback && !rotates ? upstreams : List.of());
     return Optional.of(
@@ -131,13 +129,11 @@ record PodResolver(List<String> upstreams, PodDNSConfig config) {
               + " ClusterFirst, or None with dnsConfig");
     }
     return containers(spec)
-        .filter(
-            one ->
-                one.getPorts().stream().anyMatch(p -> Objects.equals(p.getContainerPort(), PORT)))
+        .filter(one ->
+            one.getPorts().stream().anyMatch(p -> Objects.equals(p.getContainerPort(), PORT)))
         .findFirst()
-        .map(
-            one ->
-                "the container " + one.getName() + " uses port 53; use " + InjectionKeys.DNS_PORT)
+        .map(one ->
+            "the container " + one.getName() + " uses port 53; use " + InjectionKeys.DNS_PORT)
         .or(() -> UnprivilegedPorts.obstacle(spec, PORT));
   }
 
@@ -154,11 +150,10 @@ record PodResolver(List<String> upstreams, PodDNSConfig config) {
     return cluster.searches(namespace).stream()
         .filter(search -> !SEARCH.matcher(search).matches())
         .findFirst()
-        .map(
-            search ->
-                "a pod cannot name the search domain \""
-                    + search
-                    + "\"; set the chart value injection.dns.searches");
+        .map(search ->
+            "a pod cannot name the search domain \""
+                + search
+                + "\"; set the chart value injection.dns.searches");
   }
 
   private static Optional<String> obstacleInSettings(PodDNSConfig original) {

@@ -94,11 +94,10 @@ record RegisteredPort(int number, Optional<Container> container, Map<String, Int
   private static Stream<Listener> listeners(Stream<Container> containers) {
     return containers
         .filter(container -> !ServiceMesh.isProxy(container))
-        .flatMap(
-            container ->
-                container.getPorts().stream()
-                    .filter(port -> port.getContainerPort() != null)
-                    .filter(port -> port.getProtocol() == null || port.getProtocol().equals("TCP"))
-                    .map(port -> new Listener(container, port)));
+        .flatMap(container ->
+            container.getPorts().stream()
+                .filter(port -> port.getContainerPort() != null)
+                .filter(port -> port.getProtocol() == null || port.getProtocol().equals("TCP"))
+                .map(port -> new Listener(container, port)));
   }
 }

@@ -51,13 +51,12 @@ final class RegistrationArguments {
     }
     String portFlag = version.isBefore04() ? METADATA + PORT_PREFIX : "--register-named-port=";
     port.namedPorts()
-        .forEach(
-            (name, number) -> {
-              // The annotation wins. The agent would not start with two numbers for one name.
-              if (!metadata.containsKey(PORT_PREFIX + name)) {
-                arguments.add(portFlag + name + "=" + number);
-              }
-            });
+        .forEach((name, number) -> {
+          // The annotation wins. The agent would not start with two numbers for one name.
+          if (!metadata.containsKey(PORT_PREFIX + name)) {
+            arguments.add(portFlag + name + "=" + number);
+          }
+        });
     arguments.addAll(probes.get());
     return arguments;
   }

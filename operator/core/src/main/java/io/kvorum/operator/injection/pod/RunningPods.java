@@ -63,11 +63,10 @@ public final class RunningPods {
     }
     return others.stream().noneMatch(RunningPods::isComplete)
         || others.stream()
-            .filter(
-                other ->
-                    lacksAgent(other)
-                        ? other.isMarkedForDeletion()
-                        : sharesTemplate(other, reference.get()))
+            .filter(other ->
+                lacksAgent(other)
+                    ? other.isMarkedForDeletion()
+                    : sharesTemplate(other, reference.get()))
             .flatMap(other -> AgentRepair.controller(other).stream())
             .anyMatch(owner -> owner.getUid().equals(reference.get().getUid()))
         || ServedTemplates.hash(pod)
@@ -86,10 +85,9 @@ public final class RunningPods {
       Pod pod, String namespace, List<Pod> others, InjectionContext facts) {
     Optional<Secret> secret =
         Declaration.of(pod.getMetadata(), namespace)
-            .flatMap(
-                asked ->
-                    CredentialChoice.of(pod, asked, facts::agentSecret, _ -> Optional.empty())
-                        .secret());
+            .flatMap(asked ->
+                CredentialChoice.of(pod, asked, facts::agentSecret, _ -> Optional.empty())
+                    .secret());
     return ServedTemplates.of(secret, others.stream().filter(AgentContainer::isIn).toList());
   }
 

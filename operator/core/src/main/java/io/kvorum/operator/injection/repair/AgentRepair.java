@@ -127,13 +127,10 @@ public final class AgentRepair {
             .collect(Collectors.groupingBy(Workload::of));
     attempts
         .entrySet()
-        .removeIf(
-            one ->
-                workloads.containsKey(one.getKey())
-                    ? one.getValue()
-                        .newPods(workloads.get(one.getKey()))
-                        .anyMatch(AgentState::ready)
-                    : seen.now().isAfter(one.getValue().last().plus(REMEMBERED)));
+        .removeIf(one ->
+            workloads.containsKey(one.getKey())
+                ? one.getValue().newPods(workloads.get(one.getKey())).anyMatch(AgentState::ready)
+                : seen.now().isAfter(one.getValue().last().plus(REMEMBERED)));
     workloads.values().removeIf(pods -> faulty(pods, seen.now()).isEmpty());
     checks.keySet().retainAll(workloads.keySet());
     // The oldest check comes first, so that workloads that cannot be repaired delay no other.
@@ -170,10 +167,9 @@ public final class AgentRepair {
     ClusterRef ref =
         new ClusterRef(cluster.getMetadata().getNamespace(), cluster.getMetadata().getName());
     return Declaration.of(pod.getMetadata(), pod.getMetadata().getNamespace())
-        .filter(
-            asked ->
-                asked.cluster().equals(ref)
-                    && Verdict.of(asked, cluster.getSpec().injection()) instanceof Verdict.Granted)
+        .filter(asked ->
+            asked.cluster().equals(ref)
+                && Verdict.of(asked, cluster.getSpec().injection()) instanceof Verdict.Granted)
         .isPresent();
   }
 
@@ -185,10 +181,9 @@ public final class AgentRepair {
   /** Pods that serve nobody come first, because a budget allows their eviction soonest. */
   private static List<Pod> faulty(List<Pod> pods, Instant now) {
     return pods.stream()
-        .filter(
-            pod ->
-                pod.getMetadata().getDeletionTimestamp() == null
-                    && !Set.of("Succeeded", "Failed").contains(AgentState.phase(pod)))
+        .filter(pod ->
+            pod.getMetadata().getDeletionTimestamp() == null
+                && !Set.of("Succeeded", "Failed").contains(AgentState.phase(pod)))
         .filter(pod -> AgentState.fault(pod, now).isPresent())
         .sorted(
             Comparator.comparing((Pod pod) -> controller(pod).isEmpty())
@@ -281,10 +276,9 @@ public final class AgentRepair {
             ? Optional.empty()
             : api.owner(pod.getMetadata().getNamespace(), reference.get());
     return owner
-        .filter(
-            found ->
-                found.getMetadata().getUid().equals(reference.get().getUid())
-                    && found.getMetadata().getDeletionTimestamp() == null)
+        .filter(found ->
+            found.getMetadata().getUid().equals(reference.get().getUid())
+                && found.getMetadata().getDeletionTimestamp() == null)
         .map(found -> Replacement.of(pod, found))
         .orElse(
             new Replacement.None(

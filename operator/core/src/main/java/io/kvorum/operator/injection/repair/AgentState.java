@@ -94,16 +94,13 @@ public final class AgentState {
 
   private static Optional<List<?>> startInputs(Pod pod) {
     return container(pod)
-        .map(
-            agent ->
-                List.of(
-                    agent.getImage(),
-                    String.valueOf(agent.getImagePullPolicy()),
-                    pod.getSpec().getImagePullSecrets(),
-                    Optional.ofNullable(agent.getResources()),
-                    agent.getArgs().stream()
-                        .filter(one -> !one.startsWith("--endpoints="))
-                        .toList()));
+        .map(agent ->
+            List.of(
+                agent.getImage(),
+                String.valueOf(agent.getImagePullPolicy()),
+                pod.getSpec().getImagePullSecrets(),
+                Optional.ofNullable(agent.getResources()),
+                agent.getArgs().stream().filter(one -> !one.startsWith("--endpoints=")).toList()));
   }
 
   public static String phase(Pod pod) {

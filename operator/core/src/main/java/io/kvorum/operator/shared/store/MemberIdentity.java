@@ -30,21 +30,18 @@ public record MemberIdentity(
   /** Describes the first two members that cannot belong to one cluster. */
   public static Optional<String> disagreement(List<MemberIdentity> all) {
     return all.stream()
-        .flatMap(
-            one ->
-                all.stream()
-                    .flatMap(
-                        other ->
-                            one
-                                .contradiction(other)
-                                .map(
-                                    what ->
-                                        one.name
-                                            + " and "
-                                            + other.name
-                                            + " do not form one cluster, because they report "
-                                            + what)
-                                .stream()))
+        .flatMap(one ->
+            all.stream()
+                .flatMap(other ->
+                    one
+                        .contradiction(other)
+                        .map(what ->
+                            one.name
+                                + " and "
+                                + other.name
+                                + " do not form one cluster, because they report "
+                                + what)
+                        .stream()))
         .findFirst();
   }
 

@@ -25,10 +25,8 @@ public final class AgentContainer {
 
   private static boolean lacks(Pod pod, String option) {
     return pod.getSpec().getInitContainers().stream()
-        .anyMatch(
-            container ->
-                container.getName().equals(NAME)
-                    && container.getArgs().stream()
-                        .noneMatch(argument -> argument.startsWith(option)));
+        .anyMatch(container ->
+            container.getName().equals(NAME)
+                && container.getArgs().stream().noneMatch(argument -> argument.startsWith(option)));
   }
 }

@@ -25,10 +25,9 @@ public final class ServedTemplates {
   /** Returns the hash in the labels of a pod, a ReplicaSet or a ControllerRevision. */
   public static Optional<String> hash(HasMetadata object) {
     return object.getMetadata().getLabels().entrySet().stream()
-        .filter(
-            label ->
-                label.getKey().endsWith(TEMPLATE_HASH)
-                    || label.getKey().equals("controller-revision-hash"))
+        .filter(label ->
+            label.getKey().endsWith(TEMPLATE_HASH)
+                || label.getKey().equals("controller-revision-hash"))
         .map(Map.Entry::getValue)
         .filter(hash -> !hash.isEmpty())
         .findFirst();

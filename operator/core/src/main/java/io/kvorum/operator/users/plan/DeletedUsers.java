@@ -44,10 +44,8 @@ public final class DeletedUsers {
     Set<String> kept =
         secrets.stream()
             .filter(secret -> UserSecret.isFor(secret, id.name()))
-            .filter(
-                secret ->
-                    clusterName.equals(
-                        secret.getMetadata().getLabels().get(UserKeys.USER_OF.name())))
+            .filter(secret ->
+                clusterName.equals(secret.getMetadata().getLabels().get(UserKeys.USER_OF.name())))
             .filter(
                 secret -> UserSecret.controller(secret).isEmpty() && !secret.isMarkedForDeletion())
             .flatMap(secret -> UserSecret.read(secret, login -> true).stream())

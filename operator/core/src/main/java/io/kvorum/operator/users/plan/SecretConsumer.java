@@ -40,11 +40,10 @@ public record SecretConsumer(String pod, Instant podCreatedAt, Instant startedAt
     Set<String> containers =
         Stream.concat(
                 pod.getSpec().getInitContainers().stream(), pod.getSpec().getContainers().stream())
-            .filter(
-                container ->
-                    hasInEnvironment(container, secret, keys)
-                        || container.getVolumeMounts().stream()
-                            .anyMatch(one -> volumes.contains(one.getName()) && isSubPath(one)))
+            .filter(container ->
+                hasInEnvironment(container, secret, keys)
+                    || container.getVolumeMounts().stream()
+                        .anyMatch(one -> volumes.contains(one.getName()) && isSubPath(one)))
             .map(Container::getName)
             .collect(Collectors.toSet());
     return Stream.concat(
@@ -55,12 +54,11 @@ public record SecretConsumer(String pod, Instant podCreatedAt, Instant startedAt
         .filter(state -> state != null && state.getRunning() != null)
         .map(state -> state.getRunning().getStartedAt())
         .filter(Objects::nonNull)
-        .map(
-            started ->
-                new SecretConsumer(
-                    pod.getMetadata().getName(),
-                    Instant.parse(pod.getMetadata().getCreationTimestamp()),
-                    Instant.parse(started)))
+        .map(started ->
+            new SecretConsumer(
+                pod.getMetadata().getName(),
+                Instant.parse(pod.getMetadata().getCreationTimestamp()),
+                Instant.parse(started)))
         .toList();
   }
 

@@ -87,12 +87,11 @@ public final class UserPlanner {
     Set<String> keys = new HashSet<>(own);
     spec.secretTemplate()
         .extraKeys()
-        .forEach(
-            (key, source) -> {
-              if (own.contains(source)) {
-                keys.add(key);
-              }
-            });
+        .forEach((key, source) -> {
+          if (own.contains(source)) {
+            keys.add(key);
+          }
+        });
     return keys;
   }
 
@@ -177,11 +176,10 @@ public final class UserPlanner {
     if (stored.isEmpty()) {
       return fresh
           .map(login -> serve(stored, new Credentials(login, now(), rotation.request(), List.of())))
-          .orElseGet(
-              () ->
-                  withoutCredentials(
-                      certificateProblem().orElse(Finding.unavailable(cluster.unavailable())),
-                      removeAllBut(List.of())));
+          .orElseGet(() ->
+              withoutCredentials(
+                  certificateProblem().orElse(Finding.unavailable(cluster.unavailable())),
+                  removeAllBut(List.of())));
     }
     Credentials next = cluster.store().isPresent() ? rotation.retire(stored.get()) : stored.get();
     if (fresh.isPresent() && rotation.due(next) && next.previous().size() < Rotation.KEPT_MAX) {
@@ -204,12 +202,11 @@ public final class UserPlanner {
         .map(PrefixPermission::prefix)
         .filter(prefix -> !cluster.allows(namespace, prefix))
         .findFirst()
-        .map(
-            prefix ->
-                Finding.no(
-                    Reason.PREFIX_NOT_ALLOWED,
-                    "spec.injection.namespaces of the cluster does not allow the prefix \"%s\" to the namespace %s, so this user has no access at all"
-                        .formatted(prefix, namespace)))
+        .map(prefix ->
+            Finding.no(
+                Reason.PREFIX_NOT_ALLOWED,
+                "spec.injection.namespaces of the cluster does not allow the prefix \"%s\" to the namespace %s, so this user has no access at all"
+                    .formatted(prefix, namespace)))
         .or(this::takenSecret);
   }
 
@@ -258,15 +255,14 @@ public final class UserPlanner {
   private Optional<Finding> inheritedUsername() {
     return Optional.of(spec.username())
         .filter(cluster.inherited()::contains)
-        .map(
-            name ->
-                Finding.no(
-                    Reason.USER_INHERITED,
-                    "the user %s came with the cluster's data and keeps its credentials; copy its current Secret, or get new credentials with %s"
-                        .formatted(
-                            name,
-                            AdvisedCommand.annotate(
-                                cluster.object(), UserKeys.REMOVE_INHERITED_USERS.name(), name))));
+        .map(name ->
+            Finding.no(
+                Reason.USER_INHERITED,
+                "the user %s came with the cluster's data and keeps its credentials; copy its current Secret, or get new credentials with %s"
+                    .formatted(
+                        name,
+                        AdvisedCommand.annotate(
+                            cluster.object(), UserKeys.REMOVE_INHERITED_USERS.name(), name))));
   }
 
   private String marker() {
@@ -323,11 +319,10 @@ public final class UserPlanner {
   private Optional<Login> newLogin() {
     return seen.entropy()
         .filter(entropy -> cluster.store().isPresent() && certificateProblem().isEmpty())
-        .map(
-            entropy ->
-                new Login(
-                    spec.username().isEmpty() ? id.generate(entropy.digits()) : spec.username(),
-                    byCertificate() ? "" : entropy.password()));
+        .map(entropy ->
+            new Login(
+                spec.username().isEmpty() ? id.generate(entropy.digits()) : spec.username(),
+                byCertificate() ? "" : entropy.password()));
   }
 
   private Optional<Finding> certificateProblem() {
@@ -370,12 +365,9 @@ public final class UserPlanner {
         next.logins().stream().collect(Collectors.toMap(Login::username, Login::password)),
         Optional.of(wanted).filter(secret -> !seen.secret().equals(Optional.of(secret))),
         Optional.of(marker())
-            .filter(
-                marker ->
-                    !marker.equals(
-                        user.getMetadata()
-                            .getAnnotations()
-                            .get(UserKeys.SECRET_WRITTEN_FOR.name()))),
+            .filter(marker ->
+                !marker.equals(
+                    user.getMetadata().getAnnotations().get(UserKeys.SECRET_WRITTEN_FOR.name()))),
         UserStatus.of(seen, next, ready()),
         events(stored, next, issues),
         issues,
@@ -409,14 +401,12 @@ public final class UserPlanner {
 
   private List<AuthChange> removeAllBut(List<Login> logins) {
     return cluster.store().stream()
-        .flatMap(
-            store ->
-                id.accounts(store).stream()
-                    .filter(account -> !cluster.inherited().contains(account.user()))
-                    .filter(
-                        account ->
-                            logins.stream().noneMatch(one -> one.username().equals(account.user())))
-                    .flatMap(account -> account.remove(store).stream()))
+        .flatMap(store ->
+            id.accounts(store).stream()
+                .filter(account -> !cluster.inherited().contains(account.user()))
+                .filter(account ->
+                    logins.stream().noneMatch(one -> one.username().equals(account.user())))
+                .flatMap(account -> account.remove(store).stream()))
         .toList();
   }
 
@@ -439,10 +429,9 @@ public final class UserPlanner {
   private Finding ready() {
     Optional<Finding> problem =
         certificateProblem()
-            .or(
-                () ->
-                    UserSecret.templateProblem(spec)
-                        .map(why -> Finding.no(Reason.INVALID_SECRET_TEMPLATE, why)));
+            .or(() ->
+                UserSecret.templateProblem(spec)
+                    .map(why -> Finding.no(Reason.INVALID_SECRET_TEMPLATE, why)));
     if (problem.isPresent()) {
       return problem.get();
     }
@@ -472,13 +461,12 @@ public final class UserPlanner {
     stored.stream()
         .flatMap(one -> one.previous().stream())
         .filter(one -> !next.previous().contains(one))
-        .forEach(
-            one ->
-                events.add(
-                    new PlannedEvent(
-                        EventReason.CREDENTIALS_RETIRED,
-                        "",
-                        "the replaced user " + one.login() + " was removed from the store")));
+        .forEach(one ->
+            events.add(
+                new PlannedEvent(
+                    EventReason.CREDENTIALS_RETIRED,
+                    "",
+                    "the replaced user " + one.login() + " was removed from the store")));
     if (issues) {
       String holds =
           "the Secret %s holds new credentials, of the user %s"

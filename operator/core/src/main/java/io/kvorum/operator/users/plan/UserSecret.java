@@ -191,20 +191,18 @@ public final class UserSecret {
     put(data, Secrets.AUTHORITY, seen.cluster().trusted());
     data.put(Secrets.USERNAME, credentials.current().username());
     put(data, Secrets.PASSWORD, credentials.current().password());
-    certificate.ifPresent(
-        pair -> {
-          data.put(Secrets.CERTIFICATE, pair.certificate());
-          data.put(Secrets.KEY, pair.key());
-        });
+    certificate.ifPresent(pair -> {
+      data.put(Secrets.CERTIFICATE, pair.certificate());
+      data.put(Secrets.KEY, pair.key());
+    });
     user.getSpec()
         .secretTemplate()
         .extraKeys()
-        .forEach(
-            (key, source) -> {
-              if (isCopy(key, source)) {
-                put(data, key, data.getOrDefault(source, ""));
-              }
-            });
+        .forEach((key, source) -> {
+          if (isCopy(key, source)) {
+            put(data, key, data.getOrDefault(source, ""));
+          }
+        });
     put(
         data,
         PREVIOUS,
@@ -229,10 +227,9 @@ public final class UserSecret {
     Stream<String> keys =
         template.extraKeys().entrySet().stream()
             .filter(one -> !isCopy(one.getKey(), one.getValue()))
-            .map(
-                one ->
-                    "spec.secretTemplate.extraKeys.%s must be a new key whose value is one of %s"
-                        .formatted(one.getKey(), String.join(", ", new TreeSet<>(KEYS))));
+            .map(one ->
+                "spec.secretTemplate.extraKeys.%s must be a new key whose value is one of %s"
+                    .formatted(one.getKey(), String.join(", ", new TreeSet<>(KEYS))));
     return Stream.concat(marks, keys).sorted().findFirst();
   }
 

@@ -36,17 +36,16 @@ class OlderPluginsTest {
     world
         .jobs
         .get("b")
-        .replaceAll(
-            (name, job) ->
-                new JobState(
-                    name,
-                    job.kind(),
-                    JobState.Phase.RUNNING,
-                    Optional.empty(),
-                    amount,
-                    false,
-                    "",
-                    amount));
+        .replaceAll((name, job) ->
+            new JobState(
+                name,
+                job.kind(),
+                JobState.Phase.RUNNING,
+                Optional.empty(),
+                amount,
+                false,
+                "",
+                amount));
   }
 
   private void assertOnlyReleasedFields() throws IOException {

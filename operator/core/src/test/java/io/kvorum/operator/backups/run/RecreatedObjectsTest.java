@@ -100,11 +100,10 @@ class RecreatedObjectsTest {
     world.listing =
         Stream.of(entries)
             .map(entry -> entry.split(" "))
-            .map(
-                entry ->
-                    ("{\"id\":\"%s\",\"type\":\"full\",\"uri\":\"file:///{\\\"}\",\"toRevision\":42,"
-                         + "\"toTime\":\"2026-05-01T00:00:00.123456Z\",\"clusterID\":\"0000%s\"}")
-                        .formatted(entry[0], entry[1]))
+            .map(entry ->
+                ("{\"id\":\"%s\",\"type\":\"full\",\"uri\":\"file:///{\\\"}\",\"toRevision\":42,"
+                        + "\"toTime\":\"2026-05-01T00:00:00.123456Z\",\"clusterID\":\"0000%s\"}")
+                    .formatted(entry[0], entry[1]))
             .collect(Collectors.joining(",", "{\"ok\":true,\"backups\":[", "]}"));
   }
 

@@ -41,12 +41,11 @@ class ScheduleFieldsTest {
       world.later(Duration.ofDays(1)).passSchedule("s", false);
       assertThat(pending())
           .hasSize(spec.suspend() ? 0 : 1)
-          .allSatisfy(
-              backup ->
-                  assertThat(backup.getSpec())
-                      .usingRecursiveComparison()
-                      .ignoringFields("clusterRef", "verify")
-                      .isEqualTo(spec.template()));
+          .allSatisfy(backup ->
+              assertThat(backup.getSpec())
+                  .usingRecursiveComparison()
+                  .ignoringFields("clusterRef", "verify")
+                  .isEqualTo(spec.template()));
     }
   }
 

@@ -120,17 +120,15 @@ class SharedFactsTest {
 
     assertThat(FieldChanges.accepted("KvorumCluster"))
         .filteredOn(change -> !change.field().matches("/(tls|standby).*"))
-        .filteredOn(
-            change ->
-                !reaching
-                    .apply(cluster(change.before()))
-                    .equals(reaching.apply(cluster(change.after()))))
+        .filteredOn(change ->
+            !reaching
+                .apply(cluster(change.before()))
+                .equals(reaching.apply(cluster(change.after()))))
         .hasSizeGreaterThan(20)
-        .filteredOn(
-            change ->
-                revision
-                    .apply(cluster(change.before()))
-                    .equals(revision.apply(cluster(change.after()))))
+        .filteredOn(change ->
+            revision
+                .apply(cluster(change.before()))
+                .equals(revision.apply(cluster(change.after()))))
         .as("changes of fields that Revision.FIELDS lacks")
         .isEmpty();
   }

@@ -68,11 +68,8 @@ class StandbySourceTest {
         .isEqualTo("/etc/kvorum/tls/standby");
     assertThat(pod.getSpec().getVolumes().getLast().getProjected().getSources())
         .allMatch(source -> source.getSecret().getOptional())
-        .extracting(
-            source ->
-                source.getSecret().getName()
-                    + "/"
-                    + source.getSecret().getItems().getFirst().getPath())
+        .extracting(source ->
+            source.getSecret().getName() + "/" + source.getSecret().getItems().getFirst().getPath())
         .containsExactly("trust/ca.crt", "client/tls.crt", "client/tls.key", "login/password");
   }
 

@@ -65,17 +65,16 @@ class LegacyStatusTest {
     Set<Type> seen = EnumSet.noneOf(Type.class);
     FORMER
         .properties()
-        .forEach(
-            entry -> {
-              if (entry.getValue().has("stepSince")) {
-                CurrentAction action = action(entry.getKey());
-                seen.add(action.type());
-                ObjectNode written = JSON.convertValue(action, ObjectNode.class);
-                assertThat(JSON.convertValue(written, CurrentAction.class)).isEqualTo(action);
-                written.remove(ADDED);
-                assertThat(written.toString()).isEqualTo(entry.getValue().toString());
-              }
-            });
+        .forEach(entry -> {
+          if (entry.getValue().has("stepSince")) {
+            CurrentAction action = action(entry.getKey());
+            seen.add(action.type());
+            ObjectNode written = JSON.convertValue(action, ObjectNode.class);
+            assertThat(JSON.convertValue(written, CurrentAction.class)).isEqualTo(action);
+            written.remove(ADDED);
+            assertThat(written.toString()).isEqualTo(entry.getValue().toString());
+          }
+        });
     assertThat(seen).containsExactlyInAnyOrder(Type.values());
   }
 

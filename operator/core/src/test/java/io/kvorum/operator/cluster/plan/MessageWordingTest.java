@@ -75,15 +75,14 @@ class MessageWordingTest {
   /** Returns the conditions with different messages. */
   private static List<Condition> reworded(List<Condition> conditions) {
     return conditions.stream()
-        .map(
-            one ->
-                new Condition(
-                    one.type(),
-                    one.status(),
-                    one.reason(),
-                    "other words",
-                    one.lastTransitionTime(),
-                    one.observedGeneration()))
+        .map(one ->
+            new Condition(
+                one.type(),
+                one.status(),
+                one.reason(),
+                "other words",
+                one.lastTransitionTime(),
+                one.observedGeneration()))
         .toList();
   }
 

@@ -32,27 +32,22 @@ class OperatorUpgradeTest {
   void noMemberOfAReleasedOperatorIsRestarted(Release release) throws IOException {
     assertThat(release.members())
         .isNotEmpty()
-        .allSatisfy(
-            member -> {
-              Scene scene = Scene.of(0);
-              scene.cluster.setSpec(cluster(member).getSpec());
-              scene.auth = Optional.of(scene.cluster.getSpec().wantsAuth());
-              scene.template =
-                  TemplateHash.normalized(
-                      member
-                          .pod()
-                          .getMetadata()
-                          .getAnnotations()
-                          .get(ClusterKeys.TEMPLATE_HASH.name()),
-                      cluster(member),
-                      DEFAULTS);
-              IntStream.range(0, 3).forEach(ordinal -> scene.add(ordinal, false));
-              scene.template = TemplateHash.of(cluster(member), DEFAULTS);
+        .allSatisfy(member -> {
+          Scene scene = Scene.of(0);
+          scene.cluster.setSpec(cluster(member).getSpec());
+          scene.auth = Optional.of(scene.cluster.getSpec().wantsAuth());
+          scene.template =
+              TemplateHash.normalized(
+                  member.pod().getMetadata().getAnnotations().get(ClusterKeys.TEMPLATE_HASH.name()),
+                  cluster(member),
+                  DEFAULTS);
+          IntStream.range(0, 3).forEach(ordinal -> scene.add(ordinal, false));
+          scene.template = TemplateHash.of(cluster(member), DEFAULTS);
 
-              assertThat(SpecCheck.check(scene.situation())).isEmpty();
-              assertThat(scene.plan().action()).isEmpty();
-              assertThat(Rollout.left(scene.situation())).isEmpty();
-            });
+          assertThat(SpecCheck.check(scene.situation())).isEmpty();
+          assertThat(scene.plan().action()).isEmpty();
+          assertThat(Rollout.left(scene.situation())).isEmpty();
+        });
   }
 
   @ParameterizedTest
@@ -69,18 +64,17 @@ class OperatorUpgradeTest {
     assertThat(release.members())
         .filteredOn(member -> !MemberPod.directMounts(List.of(member.pod())).isEmpty())
         .isNotEmpty()
-        .allSatisfy(
-            member -> {
-              KvorumCluster changed =
-                  Serialization.unmarshal(
-                      Serialization.asJson(cluster(member))
-                          .replace("\"secretRef\":\"", "\"secretRef\":\"other-"),
-                      KvorumCluster.class);
-              String recorded =
-                  member.pod().getMetadata().getAnnotations().get(ClusterKeys.TEMPLATE_HASH.name());
-              assertThat(TemplateHash.normalized(recorded, changed, DEFAULTS))
-                  .isNotEqualTo(TemplateHash.of(changed, DEFAULTS));
-            });
+        .allSatisfy(member -> {
+          KvorumCluster changed =
+              Serialization.unmarshal(
+                  Serialization.asJson(cluster(member))
+                      .replace("\"secretRef\":\"", "\"secretRef\":\"other-"),
+                  KvorumCluster.class);
+          String recorded =
+              member.pod().getMetadata().getAnnotations().get(ClusterKeys.TEMPLATE_HASH.name());
+          assertThat(TemplateHash.normalized(recorded, changed, DEFAULTS))
+              .isNotEqualTo(TemplateHash.of(changed, DEFAULTS));
+        });
   }
 
   /** A running pod gets no new mounts, and its container reads the file again when it restarts. */

@@ -73,13 +73,12 @@ final class LimitRanger {
     List<String> refusals = new ArrayList<>();
     for (Container container : all(pod)) {
       side(container, true)
-          .forEach(
-              (resource, limit) -> {
-                Quantity request = side(container, false).get(resource);
-                if (request != null && request.compareTo(limit) > 0) {
-                  refusals.add(container.getName() + ": request of " + resource + " above limit");
-                }
-              });
+          .forEach((resource, limit) -> {
+            Quantity request = side(container, false).get(resource);
+            if (request != null && request.compareTo(limit) > 0) {
+              refusals.add(container.getName() + ": request of " + resource + " above limit");
+            }
+          });
     }
     for (LimitRange range : ranges) {
       for (LimitRangeItem item : range.getSpec().getLimits()) {
@@ -102,34 +101,31 @@ final class LimitRanger {
       Map<String, Quantity> requests,
       List<String> refusals) {
     item.getMin()
-        .forEach(
-            (resource, min) -> {
-              if (!requests.containsKey(resource)
-                  || requests.get(resource).compareTo(min) < 0
-                  || limits.getOrDefault(resource, min).compareTo(min) < 0) {
-                refusals.add(who + ": less than min " + min + " of " + resource);
-              }
-            });
+        .forEach((resource, min) -> {
+          if (!requests.containsKey(resource)
+              || requests.get(resource).compareTo(min) < 0
+              || limits.getOrDefault(resource, min).compareTo(min) < 0) {
+            refusals.add(who + ": less than min " + min + " of " + resource);
+          }
+        });
     item.getMax()
-        .forEach(
-            (resource, max) -> {
-              if (!limits.containsKey(resource)
-                  || limits.get(resource).compareTo(max) > 0
-                  || requests.getOrDefault(resource, max).compareTo(max) > 0) {
-                refusals.add(who + ": more than max " + max + " of " + resource);
-              }
-            });
+        .forEach((resource, max) -> {
+          if (!limits.containsKey(resource)
+              || limits.get(resource).compareTo(max) > 0
+              || requests.getOrDefault(resource, max).compareTo(max) > 0) {
+            refusals.add(who + ": more than max " + max + " of " + resource);
+          }
+        });
     item.getMaxLimitRequestRatio()
-        .forEach(
-            (resource, ratio) -> {
-              double limit =
-                  Optional.ofNullable(limits.get(resource)).map(LimitRanger::millis).orElse(0.0);
-              double request =
-                  Optional.ofNullable(requests.get(resource)).map(LimitRanger::millis).orElse(0.0);
-              if (limit == 0 || request == 0 || limit / request * 1000 > millis(ratio)) {
-                refusals.add(who + ": ratio above " + ratio + " of " + resource);
-              }
-            });
+        .forEach((resource, ratio) -> {
+          double limit =
+              Optional.ofNullable(limits.get(resource)).map(LimitRanger::millis).orElse(0.0);
+          double request =
+              Optional.ofNullable(requests.get(resource)).map(LimitRanger::millis).orElse(0.0);
+          if (limit == 0 || request == 0 || limit / request * 1000 > millis(ratio)) {
+            refusals.add(who + ": ratio above " + ratio + " of " + resource);
+          }
+        });
   }
 
   private static double millis(Quantity quantity) {
@@ -140,10 +136,9 @@ final class LimitRanger {
     Map<String, Quantity> running = new HashMap<>();
     pod.getSpec()
         .getContainers()
-        .forEach(
-            one ->
-                side(one, limits)
-                    .forEach((resource, amount) -> running.merge(resource, amount, Quantity::add)));
+        .forEach(one ->
+            side(one, limits)
+                .forEach((resource, amount) -> running.merge(resource, amount, Quantity::add)));
     Map<String, Quantity> sidecars = new HashMap<>();
     Map<String, Quantity> most = new HashMap<>();
     for (Container one : pod.getSpec().getInitContainers()) {

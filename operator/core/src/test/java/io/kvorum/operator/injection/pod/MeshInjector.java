@@ -98,11 +98,10 @@ public record MeshInjector(Mesh mesh, boolean cni, boolean nativeSidecar) {
             container.getReadinessProbe())
         .filter(Objects::nonNull)
         .map(Probe::getHttpGet)
-        .forEach(
-            request -> {
-              request.setPort(new IntOrString(ISTIO_STATUS_PORT));
-              request.setPath("/app-health/" + container.getName());
-            });
+        .forEach(request -> {
+          request.setPort(new IntOrString(ISTIO_STATUS_PORT));
+          request.setPath("/app-health/" + container.getName());
+        });
   }
 
   private void injectLinkerd(Pod pod) {

@@ -36,10 +36,8 @@ class ServiceMeshTest {
 
   static Stream<Admission> admissions() {
     return MeshInjector.all().stream()
-        .flatMap(
-            injector ->
-                Stream.of("mk", "kmk", "mkmk", "kmkm")
-                    .map(calls -> new Admission(injector, calls)));
+        .flatMap(injector ->
+            Stream.of("mk", "kmk", "mkmk", "kmkm").map(calls -> new Admission(injector, calls)));
   }
 
   static Stream<Admission> withIstio() {

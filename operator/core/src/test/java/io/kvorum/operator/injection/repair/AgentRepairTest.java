@@ -251,10 +251,8 @@ public class AgentRepairTest implements AgentRepair.Api {
 
     assertThat(dryRuns.getFirst().getSpec().getVolumes())
         .singleElement()
-        .satisfies(
-            volume ->
-                assertThat(volume.getPersistentVolumeClaim().getClaimName())
-                    .isEqualTo("data-db-0"));
+        .satisfies(volume ->
+            assertThat(volume.getPersistentVolumeClaim().getClaimName()).isEqualTo("data-db-0"));
     assertThat(evictions).hasSize(1);
   }
 

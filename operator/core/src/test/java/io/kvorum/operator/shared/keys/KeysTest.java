@@ -71,12 +71,11 @@ class KeysTest {
           "\n## %s\n\n| Key | Type | Description |\n|---|---|---|\n".formatted(feature.title()));
       declared(feature.keys()).stream()
           .filter(one -> one.key().setBy() == setBy)
-          .forEach(
-              one ->
-                  text.append(
-                      setBy == Key.SetBy.USERS
-                          ? one.row()
-                          : one.row().replaceAll("]\\((?=[a-z-]+\\.md)", "](../operator/")));
+          .forEach(one ->
+              text.append(
+                  setBy == Key.SetBy.USERS
+                      ? one.row()
+                      : one.row().replaceAll("]\\((?=[a-z-]+\\.md)", "](../operator/")));
     }
     if (Boolean.getBoolean("kvorum.keys.write")) {
       Files.writeString(page, text);

@@ -42,10 +42,9 @@ final class CertManagerOrders {
       TlsSpec.Plane tls, CertificateHolder holder, KeyPairPem mounted, Instant now) {
     return issued(tls, holder)
         .map(secret -> CertificateOffer.of(secret, holder, mounted, now))
-        .orElseGet(
-            () ->
-                new CertificateOffer.Pending(
-                    "cert-manager to issue the Certificate " + holder.secret()));
+        .orElseGet(() ->
+            new CertificateOffer.Pending(
+                "cert-manager to issue the Certificate " + holder.secret()));
   }
 
   /**
@@ -61,9 +60,8 @@ final class CertManagerOrders {
             "cert-manager.io/issuer-group",
             tls.issuerRef().group());
     return issued(holder)
-        .filter(
-            secret ->
-                secret.getMetadata().getAnnotations().entrySet().containsAll(issuer.entrySet()));
+        .filter(secret ->
+            secret.getMetadata().getAnnotations().entrySet().containsAll(issuer.entrySet()));
   }
 
   private Optional<Secret> issued(CertificateHolder holder) {

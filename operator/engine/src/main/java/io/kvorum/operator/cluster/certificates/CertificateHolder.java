@@ -87,12 +87,11 @@ record CertificateHolder(
     return purposes.stream()
         .flatMap(purpose -> rejection(certificate, cas, purpose, now).stream())
         .findFirst()
-        .or(
-            () ->
-                hosts.stream()
-                    .filter(host -> !covers(certificate, host))
-                    .findFirst()
-                    .map(host -> "its SANs do not cover " + host));
+        .or(() ->
+            hosts.stream()
+                .filter(host -> !covers(certificate, host))
+                .findFirst()
+                .map(host -> "its SANs do not cover " + host));
   }
 
   static Optional<String> rejection(String certificate, Bundle cas, Purpose purpose, Instant now) {

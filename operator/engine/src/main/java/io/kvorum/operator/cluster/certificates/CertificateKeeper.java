@@ -132,11 +132,10 @@ public final class CertificateKeeper {
     for (Plane plane : MemberPod.planes(cluster.getSpec().tls())) {
       LoadedCertificates loaded = LoadedCertificates.of(plane, running, store.answers());
       Optional<Secret> direct = Optional.ofNullable(directMounts.get(plane)).flatMap(secrets::find);
-      RefusedException.tolerate(
-          () ->
-              progress =
-                  progress.and(
-                      planes.get(plane).apply(cluster, members, loaded, direct, clock.instant())));
+      RefusedException.tolerate(() ->
+          progress =
+              progress.and(
+                  planes.get(plane).apply(cluster, members, loaded, direct, clock.instant())));
     }
     root.restoreProven(cluster);
   }

@@ -96,11 +96,10 @@ final class MountedCertificates {
     KeyPairPem pair =
         offered
             .filter(pair(holder)::equals)
-            .or(
-                () ->
-                    candidates(holder, offered)
-                        .filter(one -> works(holder, one, state.distributed()))
-                        .findFirst())
+            .or(() ->
+                candidates(holder, offered)
+                    .filter(one -> works(holder, one, state.distributed()))
+                    .findFirst())
             .or(() -> offered)
             .orElse(pair(holder));
     if (pair.certificate().isEmpty()) {

@@ -91,16 +91,12 @@ final class PlaneCertificates {
     if (tls.mode() == TlsSpec.Mode.CERT_MANAGER) {
       orders.order(cluster, tls, holders);
     }
-    holders.forEach(
-        holder ->
-            RefusedException.tolerate(
-                () ->
-                    mounted.write(
-                        holder,
-                        source
-                            .pair(holder)
-                            .filter(pair -> !locksOut(holder, pair, parties, state, now)),
-                        state)));
+    holders.forEach(holder ->
+        RefusedException.tolerate(() ->
+            mounted.write(
+                holder,
+                source.pair(holder).filter(pair -> !locksOut(holder, pair, parties, state, now)),
+                state)));
     if (plane == Plane.CLIENT && !state.trusted().isEmpty()) {
       ConfigMap published = Secrets.trust(cluster, state.trusted().pem());
       published.getMetadata().setOwnerReferences(List.of(Owners.controlledBy(cluster)));
@@ -265,10 +261,9 @@ final class PlaneCertificates {
   /** Returns the operator's CA, if it is in use. */
   Optional<Authority> authority(KvorumCluster cluster) {
     return storedAuthority(cluster)
-        .filter(
-            _ ->
-                tls(cluster).mode() == TlsSpec.Mode.MANAGED
-                    || state(cluster).filter(TrustState::issuesForClients).isPresent());
+        .filter(_ ->
+            tls(cluster).mode() == TlsSpec.Mode.MANAGED
+                || state(cluster).filter(TrustState::issuesForClients).isPresent());
   }
 
   private Optional<Authority> storedAuthority(KvorumCluster cluster) {

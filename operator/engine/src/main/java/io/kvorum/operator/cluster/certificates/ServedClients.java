@@ -37,20 +37,18 @@ final class ServedClients {
    * @param issued whether the operator issues certificates; otherwise KvorumUsers bring their own
    */
   Optional<String> firstWithoutCertificate(Bundle cas, boolean issued, Instant now) {
-    return first(
-        secret ->
-            (issued || UserKeys.AGENT_OF.isOn(secret))
-                && CertificateHolder.rejection(
-                        Secrets.value(secret, Secrets.CERTIFICATE), cas, Purpose.CLIENT, now)
-                    .isPresent());
+    return first(secret ->
+        (issued || UserKeys.AGENT_OF.isOn(secret))
+            && CertificateHolder.rejection(
+                    Secrets.value(secret, Secrets.CERTIFICATE), cas, Purpose.CLIENT, now)
+                .isPresent());
   }
 
   /** Returns the Secret of a user that authenticates with nothing but its certificate. */
   Optional<String> firstWithoutPassword() {
-    return first(
-        secret ->
-            !Secrets.value(secret, Secrets.USERNAME).isEmpty()
-                && Secrets.value(secret, Secrets.PASSWORD).isEmpty());
+    return first(secret ->
+        !Secrets.value(secret, Secrets.USERNAME).isEmpty()
+            && Secrets.value(secret, Secrets.PASSWORD).isEmpty());
   }
 
   private Optional<String> first(Predicate<Secret> condition) {
@@ -60,11 +58,10 @@ final class ServedClients {
     return read.stream()
         .filter(condition)
         .findFirst()
-        .map(
-            secret ->
-                "the Secret "
-                    + secret.getMetadata().getNamespace()
-                    + "/"
-                    + secret.getMetadata().getName());
+        .map(secret ->
+            "the Secret "
+                + secret.getMetadata().getNamespace()
+                + "/"
+                + secret.getMetadata().getName());
   }
 }

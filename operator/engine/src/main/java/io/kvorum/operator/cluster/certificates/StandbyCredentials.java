@@ -27,11 +27,10 @@ public final class StandbyCredentials {
   Stream<String> missing(KvorumCluster cluster) {
     return StandbySource.files(cluster.getSpec()).stream()
         .filter(it -> cluster.readOnlyStandby() && secrets.value(it.secret(), it.key()).isEmpty())
-        .map(
-            it ->
-                secrets.find(it.secret()).isPresent()
-                    ? it.secret() + " has no key " + it.key()
-                    : it.secret());
+        .map(it ->
+            secrets.find(it.secret()).isPresent()
+                ? it.secret() + " has no key " + it.key()
+                : it.secret());
   }
 
   /** A standby has the source's passwords, even after its promotion until root gets its own. */

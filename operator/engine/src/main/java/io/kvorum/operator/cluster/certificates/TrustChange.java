@@ -166,12 +166,10 @@ final class TrustChange {
         mounted
             .firstWithoutCas(wanted)
             .or(() -> members.firstWithout(member -> members.trusts(member, wanted)))
-            .or(
-                () ->
-                    clientPlane && !Bundle.parse(store.publishedCas(cluster)).containsAll(wanted)
-                        ? Optional.of(
-                            "the ConfigMap " + Names.trust(cluster.getMetadata().getName()))
-                        : Optional.empty());
+            .or(() ->
+                clientPlane && !Bundle.parse(store.publishedCas(cluster)).containsAll(wanted)
+                    ? Optional.of("the ConfigMap " + Names.trust(cluster.getMetadata().getName()))
+                    : Optional.empty());
     if (isOver(
         wanted,
         missing.map(who -> who + " to get the new CA"),
@@ -206,11 +204,10 @@ final class TrustChange {
     waitingFor =
         withOldCertificate()
             .map(who -> who + " to get its new certificate")
-            .or(
-                () ->
-                    members
-                        .firstWithout(member -> members.trustsOnly(member, trusted))
-                        .map(who -> who + " to drop the old CA"))
+            .or(() ->
+                members
+                    .firstWithout(member -> members.trustsOnly(member, trusted))
+                    .map(who -> who + " to drop the old CA"))
             .orElse("");
     if (rotating) {
       phase = Phase.REISSUE_LEAVES;
@@ -321,12 +318,11 @@ final class TrustChange {
       clientAuth = TrustState.Timer.STOPPED;
       return clients
           .firstWithoutPassword()
-          .map(
-              who ->
-                  "the KvorumUser of "
-                      + who
-                      + " authenticates with its certificate; delete it, or set clientAuth back to"
-                      + " Required")
+          .map(who ->
+              "the KvorumUser of "
+                  + who
+                  + " authenticates with its certificate; delete it, or set clientAuth back to"
+                  + " Required")
           .orElse("");
     }
     CertificateHolder operator = mounted.holders().getLast();
@@ -334,31 +330,24 @@ final class TrustChange {
         operator
             .rejection(mounted.pair(operator).certificate(), distributed, now)
             .map(why -> "the members would reject the operator's certificate: " + why)
-            .or(
-                () ->
-                    clients
-                        .firstWithoutCertificate(distributed, source.authority().isPresent(), now)
-                        .map(
-                            who ->
-                                who
-                                    + " has no client certificate yet, which the operator issues"
-                                    + " with tls.client.mode Managed"));
+            .or(() ->
+                clients
+                    .firstWithoutCertificate(distributed, source.authority().isPresent(), now)
+                    .map(who ->
+                        who
+                            + " has no client certificate yet, which the operator issues"
+                            + " with tls.client.mode Managed"));
     clientAuth = clientAuth.follow("Required", missing.isEmpty(), now);
     return missing
-        .or(
-            () ->
-                store
-                    .agentWithoutCertificate(cluster)
-                    .map(
-                        pod ->
-                            "the agent in the pod "
-                                + pod
-                                + " presents no client certificate; restart its workload"))
-        .or(
-            () ->
-                remaining(clientAuth)
-                    .filter(_ -> clients.exist())
-                    .map(what -> "waiting for " + what))
+        .or(() ->
+            store
+                .agentWithoutCertificate(cluster)
+                .map(pod ->
+                    "the agent in the pod "
+                        + pod
+                        + " presents no client certificate; restart its workload"))
+        .or(() ->
+            remaining(clientAuth).filter(_ -> clients.exist()).map(what -> "waiting for " + what))
         .orElse("");
   }
 }

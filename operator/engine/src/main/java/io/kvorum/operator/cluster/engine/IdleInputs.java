@@ -33,10 +33,8 @@ record IdleInputs(List<Object> values) {
       Collections.addAll(all, Sizes.coarse(one.databaseBytes()), Sizes.coarse(one.inUseBytes()));
       all.add(
           one.clock()
-              .map(
-                  clock ->
-                      Math.max(0, Math.abs(clock.aheadMillis()) - clock.uncertaintyMillis())
-                          / 500));
+              .map(clock ->
+                  Math.max(0, Math.abs(clock.aheadMillis()) - clock.uncertaintyMillis()) / 500));
       all.add(committed - one.appliedIndex() > around.cluster().getSpec().update().maxLagEntries());
       all.add(one.capacity().map(room -> List.of(room.heapFull(), room.exhausted())));
       all.add(one.capacity().map(room -> Sizes.coarse(Math.max(0, room.headroomBytes()))));

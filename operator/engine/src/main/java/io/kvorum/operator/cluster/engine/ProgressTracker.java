@@ -48,10 +48,9 @@ final class ProgressTracker {
   Map<String, Advance> update(Situation situation, Supplier<Map<String, String>> metricsUrls) {
     List<MemberView> waiting =
         situation.members().stream()
-            .filter(
-                member ->
-                    !member.podReady()
-                        || (situation.lag(member).isPresent() && !situation.caughtUp(member)))
+            .filter(member ->
+                !member.podReady()
+                    || (situation.lag(member).isPresent() && !situation.caughtUp(member)))
             .toList();
     List<String> names = waiting.stream().map(MemberView::name).toList();
     outages.keySet().retainAll(names);

@@ -42,11 +42,10 @@ final class BackgroundCalls implements AutoCloseable {
       close();
       this.key = key;
       task =
-          new FutureTask<>(
-              () -> {
-                call.run();
-                return null;
-              });
+          new FutureTask<>(() -> {
+            call.run();
+            return null;
+          });
       Thread.ofVirtual().name("long-store-call").start(task);
     }
     try {

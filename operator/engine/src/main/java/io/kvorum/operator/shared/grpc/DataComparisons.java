@@ -73,9 +73,8 @@ final class DataComparisons implements AutoCloseable {
   void begin(List<Endpoint> members, long revision) {
     Thread next = Thread.ofVirtual().name("compare-data").unstarted(() -> run(members, revision));
     if (running.compareAndSet(null, next)) {
-      last.updateAndGet(
-          before ->
-              before == null ? null : new HashComparison(clock.instant(), revision, List.of()));
+      last.updateAndGet(before ->
+          before == null ? null : new HashComparison(clock.instant(), revision, List.of()));
       next.start();
     }
   }

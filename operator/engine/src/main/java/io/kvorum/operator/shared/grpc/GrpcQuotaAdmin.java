@@ -59,13 +59,12 @@ final class GrpcQuotaAdmin implements QuotaAdmin {
           listed.stream()
               .map(QuotaStatus::getQuota)
               .filter(quota -> quota.getPrefix().isValidUtf8())
-              .map(
-                  quota ->
-                      new Quota(
-                          quota.getPrefix().toStringUtf8(),
-                          quota.getMaxBytes(),
-                          quota.getMaxKeys(),
-                          quota.getOwner()))
+              .map(quota ->
+                  new Quota(
+                      quota.getPrefix().toStringUtf8(),
+                      quota.getMaxBytes(),
+                      quota.getMaxKeys(),
+                      quota.getOwner()))
               .toList(),
           last.message(),
           !clock.instant().isBefore(last.until()));

@@ -82,9 +82,8 @@ final class ProgressClient {
             Duration.ofMillis(Math.max(0, json.path("idleMillis").asLong())),
             json.path("appliedIndex").asLong(),
             Optional.ofNullable(json.get("unrepaired"))
-                .map(
-                    damage ->
-                        new Damage(
-                            damage.path("file").asText(), damage.path("waitingReason").asText()))));
+                .map(damage ->
+                    new Damage(
+                        damage.path("file").asText(), damage.path("waitingReason").asText()))));
   }
 }

@@ -22,10 +22,9 @@ final class RepairReader {
             .findFirst()
             .or(() -> unrepaired.stream().findFirst()),
         repairs.getFinishedList().stream()
-            .map(
-                one ->
-                    new Repair(
-                        Instant.ofEpochMilli(one.getRepairedMillis()), one.getFile(), one.getHow()))
+            .map(one ->
+                new Repair(
+                    Instant.ofEpochMilli(one.getRepairedMillis()), one.getFile(), one.getHow()))
             .toList(),
         repairs.getIncidentMillisCount());
   }

@@ -104,9 +104,8 @@ public final class StoreUsers {
   }
 
   private static String needed(Optional<String> password) throws StoreException {
-    return password.orElseThrow(
-        () ->
-            new StoreException(StoreException.Reason.NOT_READY, "the Secret has no password yet"));
+    return password.orElseThrow(() ->
+        new StoreException(StoreException.Reason.NOT_READY, "the Secret has no password yet"));
   }
 
   /** Returns whether the user had this password already. */

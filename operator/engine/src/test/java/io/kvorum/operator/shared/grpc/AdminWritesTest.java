@@ -97,22 +97,21 @@ class AdminWritesTest {
             // An empty message has the same encoding for every type.
             return ServerMethodDefinition.create(
                 AuthGrpc.getAuthEnableMethod(),
-                ServerCalls.asyncUnaryCall(
-                    (_, response) -> {
-                      if (!method.equals("MemberList")) {
-                        writes.add(name + " " + method);
-                      }
-                      if (Context.current().getDeadline().timeRemaining(TimeUnit.SECONDS)
-                          > StoreAdmin.TIMEOUT.toSeconds()) {
-                        longDeadlines.add(method);
-                      }
-                      if (method.matches(failingMethods)) {
-                        response.onError(error.asRuntimeException());
-                      } else {
-                        response.onNext(AuthEnableResponse.getDefaultInstance());
-                        response.onCompleted();
-                      }
-                    }));
+                ServerCalls.asyncUnaryCall((_, response) -> {
+                  if (!method.equals("MemberList")) {
+                    writes.add(name + " " + method);
+                  }
+                  if (Context.current().getDeadline().timeRemaining(TimeUnit.SECONDS)
+                      > StoreAdmin.TIMEOUT.toSeconds()) {
+                    longDeadlines.add(method);
+                  }
+                  if (method.matches(failingMethods)) {
+                    response.onError(error.asRuntimeException());
+                  } else {
+                    response.onNext(AuthEnableResponse.getDefaultInstance());
+                    response.onCompleted();
+                  }
+                }));
           }
         };
     Server server =

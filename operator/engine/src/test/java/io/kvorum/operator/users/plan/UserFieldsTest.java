@@ -59,10 +59,9 @@ class UserFieldsTest {
   private static void assertCanWrite(UserWorld world, Credentials.Login login) {
     assertThat(world.works(login)).isTrue();
     assertThat(world.store.roles.get(UserId.of(world.user).account(login.username()).role()))
-        .anyMatch(
-            permission ->
-                permission.access() != Permission.Access.READ
-                    && "web/a/key".startsWith(permission.key().toStringUtf8()));
+        .anyMatch(permission ->
+            permission.access() != Permission.Access.READ
+                && "web/a/key".startsWith(permission.key().toStringUtf8()));
   }
 
   private static void assertSecretFollowsSpec(UserWorld world) {

@@ -156,9 +156,8 @@ final class UserWorld {
     }
     if (left-- > 0) {
       plan.marker()
-          .ifPresent(
-              uid ->
-                  user.getMetadata().getAnnotations().put(UserKeys.SECRET_WRITTEN_FOR.name(), uid));
+          .ifPresent(uid ->
+              user.getMetadata().getAnnotations().put(UserKeys.SECRET_WRITTEN_FOR.name(), uid));
     }
     if (left > 0) {
       UserStatus.warnings(user.known(), plan.status())

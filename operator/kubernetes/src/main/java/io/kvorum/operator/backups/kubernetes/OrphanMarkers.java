@@ -47,12 +47,11 @@ final class OrphanMarkers {
       cluster
           .get()
           .map(StandIn::jobSettings)
-          .ifPresent(
-              settings ->
-                  marker
-                      .getMetadata()
-                      .getAnnotations()
-                      .put(BackupKeys.JOB_SETTINGS.name(), settings.toString()));
+          .ifPresent(settings ->
+              marker
+                  .getMetadata()
+                  .getAnnotations()
+                  .put(BackupKeys.JOB_SETTINGS.name(), settings.toString()));
       writes.createOnce(marker);
     }
   }

@@ -86,10 +86,9 @@ final class ClusterReader {
     for (KvorumMember member : members) {
       String name = member.getSpec().volumeClaimName();
       if (claims.stream()
-          .noneMatch(
-              claim ->
-                  claim.getMetadata().getName().equals(name)
-                      && !ClusterKeys.FORMER_MEMBER_ID.isOn(claim))) {
+          .noneMatch(claim ->
+              claim.getMetadata().getName().equals(name)
+                  && !ClusterKeys.FORMER_MEMBER_ID.isOn(claim))) {
         claims.removeIf(claim -> claim.getMetadata().getName().equals(name));
         claimNamed(name).map(claim -> Surroundings.labelled(claim, member)).ifPresent(claims::add);
       }
@@ -152,11 +151,10 @@ final class ClusterReader {
             unplaced.isEmpty() ? List.of() : caches.nodes());
     return claims.stream()
         .filter(claim -> !ClaimCopies.isCopy(claim))
-        .map(
-            claim ->
-                gone.contains(claim.getMetadata().getName())
-                    ? claim.edit().editOrNewStatus().withPhase("Lost").endStatus().build()
-                    : claim)
+        .map(claim ->
+            gone.contains(claim.getMetadata().getName())
+                ? claim.edit().editOrNewStatus().withPhase("Lost").endStatus().build()
+                : claim)
         .map(claim -> state(cluster, claim, claims))
         .toList();
   }

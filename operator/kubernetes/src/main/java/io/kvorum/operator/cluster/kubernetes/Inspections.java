@@ -175,11 +175,10 @@ public final class Inspections {
       return "";
     }
     return pod.getStatus().getContainerStatuses().stream()
-        .filter(
-            status ->
-                status.getName().equals(MemberPod.CONTAINER)
-                    && status.getState() != null
-                    && status.getState().getTerminated() != null)
+        .filter(status ->
+            status.getName().equals(MemberPod.CONTAINER)
+                && status.getState() != null
+                && status.getState().getTerminated() != null)
         .map(
             status -> status.getState().getTerminated().getExitCode() == 0 ? "Succeeded" : "Failed")
         .findFirst()
@@ -204,12 +203,11 @@ public final class Inspections {
 
   private void delete(Pod pod) {
     if (!pod.isMarkedForDeletion()) {
-      RefusedException.tolerate(
-          () ->
-              writes.deletePod(
-                  pod.getMetadata().getNamespace(),
-                  pod.getMetadata().getName(),
-                  pod.getMetadata().getUid()));
+      RefusedException.tolerate(() ->
+          writes.deletePod(
+              pod.getMetadata().getNamespace(),
+              pod.getMetadata().getName(),
+              pod.getMetadata().getUid()));
     }
   }
 

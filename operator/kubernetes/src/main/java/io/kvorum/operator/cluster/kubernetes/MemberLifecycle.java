@@ -57,10 +57,9 @@ final class MemberLifecycle {
     Optional<String> existingClaim =
         Optional.ofNullable(cluster.getSpec().bootstrap())
             .map(BootstrapSpec::volumeClaim)
-            .filter(
-                one ->
-                    action.joinMode() == KvorumMemberSpec.JoinMode.SEED
-                        && Names.memberOf(one).equals(action.member()));
+            .filter(one ->
+                action.joinMode() == KvorumMemberSpec.JoinMode.SEED
+                    && Names.memberOf(one).equals(action.member()));
     String claim =
         existingClaim.orElseGet(() -> Names.claim(action.member(), cluster.getMetadata().getUid()));
     member.setSpec(
@@ -142,16 +141,15 @@ final class MemberLifecycle {
   Optional<PersistentVolumeClaim> claim(KvorumCluster cluster, KvorumMember member) {
     return reader
         .claimNamed(member.getSpec().volumeClaimName())
-        .filter(
-            claim ->
-                Ownership.of(
-                        claim,
-                        Storage.claim(
-                            cluster,
-                            member.getMetadata().getName(),
-                            claim.getMetadata().getName(),
-                            cluster.getSpec().storage().size()))
-                    == Ownership.Owner.OURS);
+        .filter(claim ->
+            Ownership.of(
+                    claim,
+                    Storage.claim(
+                        cluster,
+                        member.getMetadata().getName(),
+                        claim.getMetadata().getName(),
+                        cluster.getSpec().storage().size()))
+                == Ownership.Owner.OURS);
   }
 
   /**
@@ -160,18 +158,17 @@ final class MemberLifecycle {
   void release(KvorumCluster cluster, KvorumMember member, boolean keepClaim) {
     claim(cluster, member)
         .filter(claim -> !isUnconfirmed(cluster, member))
-        .ifPresent(
-            claim -> {
-              if (keepClaim) {
-                writes.label(
-                    claim,
-                    Map.of(
-                        ClusterKeys.FORMER_MEMBER_ID.name(),
-                        joined(member) ? member.getStatus().memberID() : "never-joined"));
-              } else {
-                writes.noting(claim, () -> Writes.deleteThis(client, claim));
-              }
-            });
+        .ifPresent(claim -> {
+          if (keepClaim) {
+            writes.label(
+                claim,
+                Map.of(
+                    ClusterKeys.FORMER_MEMBER_ID.name(),
+                    joined(member) ? member.getStatus().memberID() : "never-joined"));
+          } else {
+            writes.noting(claim, () -> Writes.deleteThis(client, claim));
+          }
+        });
     writes.noting(member, () -> client.resource(member).delete());
     writes.release(fresh(member), Api.FINALIZER);
   }

@@ -188,20 +188,19 @@ final class MemberPods {
   static Map<String, String> metricsUrls(Stream<Pod> pods) {
     Map<String, String> urls = new HashMap<>();
     pods.filter(pod -> pod.getStatus() != null && pod.getStatus().getPodIP() != null)
-        .forEach(
-            pod -> {
-              PodState state = Surroundings.pod(pod);
-              String ip = pod.getStatus().getPodIP();
-              // The address of a pod that has ended may belong to another one.
-              if (!state.ended() && !state.terminating()) {
-                urls.put(
-                    state.member(),
-                    "http://"
-                        + (ip.contains(":") ? "[" + ip + "]" : ip)
-                        + ":"
-                        + PodConfig.METRICS_PORT);
-              }
-            });
+        .forEach(pod -> {
+          PodState state = Surroundings.pod(pod);
+          String ip = pod.getStatus().getPodIP();
+          // The address of a pod that has ended may belong to another one.
+          if (!state.ended() && !state.terminating()) {
+            urls.put(
+                state.member(),
+                "http://"
+                    + (ip.contains(":") ? "[" + ip + "]" : ip)
+                    + ":"
+                    + PodConfig.METRICS_PORT);
+          }
+        });
     return urls;
   }
 
@@ -212,10 +211,9 @@ final class MemberPods {
   static boolean reportsExpectedConfig(
       KvorumCluster cluster, KvorumMember member, Pod pod, StoreState.MemberAnswer answer) {
     return Stream.of(BaseObjects.beginning(pod), BaseObjects.nextBeginning(cluster, pod))
-        .anyMatch(
-            beginning ->
-                PodConfig.options(cluster, member.getSpec(), beginning)
-                    .hash()
-                    .equals(answer.configHash()));
+        .anyMatch(beginning ->
+            PodConfig.options(cluster, member.getSpec(), beginning)
+                .hash()
+                .equals(answer.configHash()));
   }
 }

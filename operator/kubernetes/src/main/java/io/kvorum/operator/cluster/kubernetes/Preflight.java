@@ -51,19 +51,18 @@ final class Preflight {
     Map<String, BigDecimal> used = amounts(quota.group(2));
     Map<String, BigDecimal> limited = amounts(quota.group(3));
     return amounts(quota.group(1)).entrySet().stream()
-        .allMatch(
-            requested -> {
-              String resource = requested.getKey();
-              BigDecimal needed =
-                  requested
-                      .getValue()
-                      .add(used.getOrDefault(resource, BigDecimal.ZERO))
-                      .subtract(
-                          old instanceof Pod pod
-                              ? share(pod, resource)
-                              : share((PersistentVolumeClaim) old, resource));
-              return needed.compareTo(limited.getOrDefault(resource, needed)) <= 0;
-            });
+        .allMatch(requested -> {
+          String resource = requested.getKey();
+          BigDecimal needed =
+              requested
+                  .getValue()
+                  .add(used.getOrDefault(resource, BigDecimal.ZERO))
+                  .subtract(
+                      old instanceof Pod pod
+                          ? share(pod, resource)
+                          : share((PersistentVolumeClaim) old, resource));
+          return needed.compareTo(limited.getOrDefault(resource, needed)) <= 0;
+        });
   }
 
   private static Map<String, BigDecimal> amounts(String list) {
@@ -96,11 +95,8 @@ final class Preflight {
         Stream.concat(
                 pod.getSpec().getInitContainers().stream(), pod.getSpec().getContainers().stream())
             .map(Container::getResources)
-            .map(
-                resources ->
-                    resource.startsWith("limits.")
-                        ? resources.getLimits()
-                        : resources.getRequests());
+            .map(resources ->
+                resource.startsWith("limits.") ? resources.getLimits() : resources.getRequests());
     return Stream.concat(containers, Stream.of(pod.getSpec().getOverhead()))
         .flatMap(amounts -> Stream.ofNullable(amounts.get(name)))
         .map(Quantity::getNumericalAmount)

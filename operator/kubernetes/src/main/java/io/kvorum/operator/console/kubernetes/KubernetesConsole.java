@@ -34,12 +34,11 @@ public final class KubernetesConsole implements AutoCloseable {
      */
     public static Optional<Settings> of(Map<String, String> environment) {
       return Optional.ofNullable(environment.get("KVORUM_CONSOLE_PORT"))
-          .map(
-              port ->
-                  new Settings(
-                      Integer.parseInt(port),
-                      Boolean.parseBoolean(environment.get("KVORUM_CONSOLE_ACTIONS")),
-                      environment.getOrDefault("KVORUM_CONSOLE_CERTIFICATE", "")));
+          .map(port ->
+              new Settings(
+                  Integer.parseInt(port),
+                  Boolean.parseBoolean(environment.get("KVORUM_CONSOLE_ACTIONS")),
+                  environment.getOrDefault("KVORUM_CONSOLE_CERTIFICATE", "")));
     }
 
     private HttpServerOptions listen() {

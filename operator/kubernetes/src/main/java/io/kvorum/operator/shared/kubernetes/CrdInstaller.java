@@ -62,11 +62,10 @@ public final class CrdInstaller {
       client
           .adapt(NamespacedKubernetesClient.class)
           .withRequestConfig(LONG_TIMEOUTS)
-          .call(
-              configured -> {
-                ALL.forEach(kind -> update(configured, bundled(kind)));
-                return ALL;
-              });
+          .call(configured -> {
+            ALL.forEach(kind -> update(configured, bundled(kind)));
+            return ALL;
+          });
     } catch (KubernetesClientException e) {
       if (e.getCode() == 0) {
         throw e;

@@ -17,9 +17,8 @@ public final class ExtendedStatus {
     List<KvorumCluster> deciding =
         cluster
             .map(List::of)
-            .orElseGet(
-                () ->
-                    client.resources(KvorumCluster.class).inNamespace(namespace).list().getItems());
+            .orElseGet(() ->
+                client.resources(KvorumCluster.class).inNamespace(namespace).list().getItems());
     return !deciding.isEmpty() && deciding.stream().allMatch(KvorumCluster::hasExtendedStatus);
   }
 }

@@ -53,10 +53,9 @@ public final class Ownership {
     // it.
     boolean free =
         owners.stream()
-            .allMatch(
-                owner ->
-                    issuedByCertManager(found) && owner.getKind().equals("Certificate")
-                        || ours.isEmpty() && isKvorum(owner));
+            .allMatch(owner ->
+                issuedByCertManager(found) && owner.getKind().equals("Certificate")
+                    || ours.isEmpty() && isKvorum(owner));
     return free
             && hasSameLabels(found, wanted)
             && (ours.isEmpty()

@@ -95,11 +95,10 @@ final class InheritedUserKeeper {
     Optional<KvorumUser> found =
         caches.stream()
             .flatMap(all -> all.users().stream())
-            .filter(
-                user ->
-                    user.getMetadata().getNamespace().equals(namespace)
-                        && user.getMetadata().getName().equals(id.name())
-                        && !user.isMarkedForDeletion())
+            .filter(user ->
+                user.getMetadata().getNamespace().equals(namespace)
+                    && user.getMetadata().getName().equals(id.name())
+                    && !user.isMarkedForDeletion())
             .findFirst();
     if (found.isEmpty()) {
       return Optional.of("there is no KvorumUser " + namespace + "/" + id.name());

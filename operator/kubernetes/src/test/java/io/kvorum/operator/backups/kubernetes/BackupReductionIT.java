@@ -156,10 +156,9 @@ final class BackupReductionIT extends ApiServerFixture {
         .create();
     var copy = new KubernetesRuntime(installation(), new ClusterRef(namespace, "copy"));
     List<KvorumBackup> seen = copy.surroundings().backups().all();
-    ids.forEach(
-        (name, id) ->
-            assertThat(DeltaIndex.find(name, seen).orElseThrow().known().artefact().id())
-                .isEqualTo(id));
+    ids.forEach((name, id) ->
+        assertThat(DeltaIndex.find(name, seen).orElseThrow().known().artefact().id())
+            .isEqualTo(id));
 
     runtime.verifyBackup(delta(3), "check");
     assertThat(argumentsOfJob(delta(3), Kind.VERIFY)).contains("--id=" + ids.get(delta(3)));
@@ -186,11 +185,10 @@ final class BackupReductionIT extends ApiServerFixture {
   @Test
   void anOrphanedDeltaIsProtectedBeforeItsObjectGoes() {
     client.resource(read(delta(6))).withPropagationPolicy(DeletionPropagation.ORPHAN).delete();
-    await(
-        () ->
-            Optional.ofNullable(read(delta(6)))
-                .filter(one -> one.hasFinalizer(Api.FINALIZER))
-                .isEmpty());
+    await(() ->
+        Optional.ofNullable(read(delta(6)))
+            .filter(one -> one.hasFinalizer(Api.FINALIZER))
+            .isEmpty());
     assertThat(read(FULL).getMetadata().getAnnotations())
         .containsKey(BackupKeys.KEEP_DEPENDENTS.name());
   }

@@ -61,11 +61,10 @@ class AdoptionIT extends ApiServerFixture {
     status("clusterID: c1\nmemory: {rootSecret: kv-root}\n");
     client
         .resource(stored())
-        .edit(
-            cluster -> {
-              cluster.addFinalizer(Api.FINALIZER);
-              return cluster;
-            });
+        .edit(cluster -> {
+          cluster.addFinalizer(Api.FINALIZER);
+          return cluster;
+        });
     pass();
   }
 
@@ -79,12 +78,11 @@ class AdoptionIT extends ApiServerFixture {
     delete(DeletionPropagation.BACKGROUND);
     assertThat(runtime.surroundings().inventory().orphaned()).isFalse();
     runtime.finishDeletion();
-    await(
-        () ->
-            stored() == null
-                && member() == null
-                && pod() == null
-                && client.secrets().inNamespace(namespace).list().getItems().isEmpty());
+    await(() ->
+        stored() == null
+            && member() == null
+            && pod() == null
+            && client.secrets().inNamespace(namespace).list().getItems().isEmpty());
   }
 
   private void applyAgain(String spec) {

@@ -42,25 +42,23 @@ class FieldChangesIT extends ApiServerFixture {
     for (FieldChange change : FieldChanges.all()) {
       RawResources resources = resources(change.kind());
       Optional<String> reason =
-          RawResources.rejection(
-              () -> {
-                ObjectNode before = stored.computeIfAbsent(change.before(), resources::create);
-                resources.tryUpdate(before.deepCopy().set("spec", change.after()));
-              });
+          RawResources.rejection(() -> {
+            ObjectNode before = stored.computeIfAbsent(change.before(), resources::create);
+            resources.tryUpdate(before.deepCopy().set("spec", change.after()));
+          });
       assertThat(stored.containsKey(change.before()) || stored.containsKey(change.after()))
           .as("the example of %s is valid: %s", change, reason)
           .isTrue();
       if (change.immutable()) {
         assertThat(reason).as(change.toString()).isPresent();
       } else {
-        reason.ifPresent(
-            text ->
-                rejected.add(
-                    change
-                        + ": "
-                        + (stored.containsKey(change.before())
-                            ? text
-                            : "the spec before it is invalid")));
+        reason.ifPresent(text ->
+            rejected.add(
+                change
+                    + ": "
+                    + (stored.containsKey(change.before())
+                        ? text
+                        : "the spec before it is invalid")));
       }
     }
     if (Boolean.getBoolean("kvorum.fields.write")) {

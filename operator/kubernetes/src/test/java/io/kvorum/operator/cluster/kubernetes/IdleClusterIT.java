@@ -80,9 +80,8 @@ class IdleClusterIT extends ApiServerFixture {
       Map<String, String> selector = clientService().getSpec().getSelector();
       client
           .resource(clientService())
-          .edit(
-              service ->
-                  service.edit().editSpec().addToSelector("other", "pods").endSpec().build());
+          .edit(service ->
+              service.edit().editSpec().addToSelector("other", "pods").endSpec().build());
       client.configMaps().inNamespace(namespace).withName(Names.config(MEMBER)).delete();
       passes(engine);
       assertThat(clientService().getSpec().getSelector()).isEqualTo(selector);
@@ -95,10 +94,9 @@ class IdleClusterIT extends ApiServerFixture {
       assertThat(writes).filteredOn(write -> write.endsWith("/events")).hasSize(1);
       assertThat(writes)
           .filteredOn(write -> !write.endsWith("/events"))
-          .allMatch(
-              write ->
-                  write.contains("/services/kv-client")
-                      || write.contains("/configmaps/" + Names.config(MEMBER)));
+          .allMatch(write ->
+              write.contains("/services/kv-client")
+                  || write.contains("/configmaps/" + Names.config(MEMBER)));
 
       writes.clear();
       passes(engine);

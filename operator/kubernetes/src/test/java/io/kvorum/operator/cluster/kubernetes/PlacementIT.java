@@ -268,11 +268,10 @@ class PlacementIT extends ApiServerFixture {
           """
               .formatted(name, i));
     }
-    await(
-        () ->
-            client.persistentVolumes().list().getItems().stream()
-                .filter(volume -> namespace.equals(volume.getSpec().getStorageClassName()))
-                .noneMatch(volume -> "Pending".equals(volume.getStatus().getPhase())));
+    await(() ->
+        client.persistentVolumes().list().getItems().stream()
+            .filter(volume -> namespace.equals(volume.getSpec().getStorageClassName()))
+            .noneMatch(volume -> "Pending".equals(volume.getStatus().getPhase())));
     add(
         """
         apiVersion: v1
@@ -315,15 +314,14 @@ class PlacementIT extends ApiServerFixture {
         spec: {policyName: NS, validationActions: [Deny]}
         """);
     Pod probe = pod().edit().withNewMetadata().withName("probe").endMetadata().build();
-    await(
-        () -> {
-          try {
-            client.resource(probe).inNamespace(namespace).dryRun().create();
-            return false;
-          } catch (KubernetesClientException e) {
-            return e.getMessage().contains("ValidatingAdmissionPolicy");
-          }
-        });
+    await(() -> {
+      try {
+        client.resource(probe).inNamespace(namespace).dryRun().create();
+        return false;
+      } catch (KubernetesClientException e) {
+        return e.getMessage().contains("ValidatingAdmissionPolicy");
+      }
+    });
   }
 
   private List<String> join(int members) {
@@ -356,12 +354,11 @@ class PlacementIT extends ApiServerFixture {
   /** Waits until the scheduler has bound the pod, or refuses it because of the spread. */
   private String placed(String name) {
     PodResource pod = client.pods().inNamespace(namespace).withName(name);
-    await(
-        () -> {
-          Pod now = pod.get();
-          return now.getSpec().getNodeName() != null
-              || now.getStatus().getConditions().toString().contains("topology spread");
-        });
+    await(() -> {
+      Pod now = pod.get();
+      return now.getSpec().getNodeName() != null
+          || now.getStatus().getConditions().toString().contains("topology spread");
+    });
     String node = pod.get().getSpec().getNodeName();
     return node == null ? PENDING : node.substring(namespace.length() + 1);
   }

@@ -81,11 +81,10 @@ class PlatformsIT extends ApiServerFixture {
 
     assertThat(objects("charts/examples/gitops-flux.yaml"))
         .isNotEmpty()
-        .allSatisfy(
-            object -> {
-              assertThat(object.getApiVersion()).contains(".toolkit.fluxcd.io/");
-              assertThat(object.getMetadata().getNamespace()).isEqualTo("flux-system");
-            });
+        .allSatisfy(object -> {
+          assertThat(object.getApiVersion()).contains(".toolkit.fluxcd.io/");
+          assertThat(object.getMetadata().getNamespace()).isEqualTo("flux-system");
+        });
     runReadmeCommands("gitops-flux");
   }
 

@@ -166,13 +166,12 @@ class RefusalsIT extends ApiServerFixture {
                 .endSpec()
                 .build())
         .create();
-    await(
-        () -> {
-          var quota = client.resourceQuotas().inNamespace(namespace).withName("q").get();
-          return quota.getStatus() != null
-              && quota.getStatus().getHard() != null
-              && !quota.getStatus().getHard().isEmpty();
-        });
+    await(() -> {
+      var quota = client.resourceQuotas().inNamespace(namespace).withName("q").get();
+      return quota.getStatus() != null
+          && quota.getStatus().getHard() != null
+          && !quota.getStatus().getHard().isEmpty();
+    });
   }
 
   @Test
@@ -188,11 +187,10 @@ class RefusalsIT extends ApiServerFixture {
     }
     assertThat(events("ObjectRefused"))
         .singleElement()
-        .satisfies(
-            event -> {
-              assertThat(event.getType()).isEqualTo("Warning");
-              assertThat(event.getNote()).contains("must specify limits.memory");
-            });
+        .satisfies(event -> {
+          assertThat(event.getType()).isEqualTo("Warning");
+          assertThat(event.getNote()).contains("must specify limits.memory");
+        });
     assertThat(events("MemberCreated")).hasSize(1);
 
     client.resourceQuotas().inNamespace(namespace).withName("q").delete();
@@ -214,10 +212,9 @@ class RefusalsIT extends ApiServerFixture {
   @Test
   void whatKeepsTheFirstMemberFromRunningIsToldWhileTheClusterBegins() {
     passes(4);
-    await(
-        () ->
-            pod().getStatus().getConditions().stream()
-                .anyMatch(one -> "Unschedulable".equals(one.getReason())));
+    await(() ->
+        pod().getStatus().getConditions().stream()
+            .anyMatch(one -> "Unschedulable".equals(one.getReason())));
 
     KvorumClusterStatus status = passes(1);
 
@@ -235,12 +232,11 @@ class RefusalsIT extends ApiServerFixture {
     }
     assertThatThrownBy(() -> create("labelled", "services: {client: {labels: {team: 'my team'}}}"))
         .hasMessageContaining("should match");
-    assertThatThrownBy(
-            () ->
-                create(
-                    "placed",
-                    "backup: {destination: {s3: {bucket: safe, prefix: 'x"
-                        + " $(AWS_SECRET_ACCESS_KEY)'}}}"))
+    assertThatThrownBy(() ->
+            create(
+                "placed",
+                "backup: {destination: {s3: {bucket: safe, prefix: 'x"
+                    + " $(AWS_SECRET_ACCESS_KEY)'}}}"))
         .hasMessageContaining("should match");
     create(
         "fine",

@@ -52,12 +52,11 @@ class ReleasedResourcesIT extends ApiServerFixture {
       Set<JsonNode> specs = new LinkedHashSet<>();
       changes.stream()
           .filter(change -> change.kind().equals(kind) && change.verb() == FieldChange.Verb.CHANGE)
-          .forEach(
-              change ->
-                  specs.add(
-                      knownFields(
-                          change.before(),
-                          crd.at("/spec/versions/0/schema/openAPIV3Schema/properties/spec"))));
+          .forEach(change ->
+              specs.add(
+                  knownFields(
+                      change.before(),
+                      crd.at("/spec/versions/0/schema/openAPIV3Schema/properties/spec"))));
       RawResources resources = new RawResources(client, group, namespace, kind);
       CustomResourceDefinition installed = install(crd, group);
       try {
@@ -87,21 +86,20 @@ class ReleasedResourcesIT extends ApiServerFixture {
 
   private static void assertUsable(RawResources resources, ObjectNode object) {
     assertThat(
-            RawResources.rejection(
-                () -> {
-                  resources.create(object.get("spec"));
-                  object.putObject("status");
-                  ObjectNode edited = resources.updateStatus(object);
-                  edited.withObject("/metadata/labels").put("edited", "true");
-                  if (resources.kind().equals("KvorumCluster")) {
-                    edited
-                        .withObject("/spec")
-                        .put("replicas", 7)
-                        .withObject("/config")
-                        .put("max-wals", "9");
-                  }
-                  resources.tryUpdate(edited);
-                }))
+            RawResources.rejection(() -> {
+              resources.create(object.get("spec"));
+              object.putObject("status");
+              ObjectNode edited = resources.updateStatus(object);
+              edited.withObject("/metadata/labels").put("edited", "true");
+              if (resources.kind().equals("KvorumCluster")) {
+                edited
+                    .withObject("/spec")
+                    .put("replicas", 7)
+                    .withObject("/config")
+                    .put("max-wals", "9");
+              }
+              resources.tryUpdate(edited);
+            }))
         .as("%s", object.get("spec"))
         .isEmpty();
   }
@@ -113,12 +111,11 @@ class ReleasedResourcesIT extends ApiServerFixture {
     ObjectNode known = JsonNodeFactory.instance.objectNode();
     schema
         .get("properties")
-        .forEachEntry(
-            (name, field) -> {
-              if (value.has(name)) {
-                known.set(name, knownFields(value.get(name), field));
-              }
-            });
+        .forEachEntry((name, field) -> {
+          if (value.has(name)) {
+            known.set(name, knownFields(value.get(name), field));
+          }
+        });
     return known;
   }
 
@@ -134,16 +131,15 @@ class ReleasedResourcesIT extends ApiServerFixture {
         client
             .resource(Serialization.unmarshal(moved.toString(), CustomResourceDefinition.class))
             .serverSideApply();
-    await(
-        () ->
-            client.raw(
-                    "/apis/"
-                        + group
-                        + "/"
-                        + Api.VERSION
-                        + "/"
-                        + installed.getSpec().getNames().getPlural())
-                != null);
+    await(() ->
+        client.raw(
+                "/apis/"
+                    + group
+                    + "/"
+                    + Api.VERSION
+                    + "/"
+                    + installed.getSpec().getNames().getPlural())
+            != null);
     return installed;
   }
 
@@ -179,11 +175,10 @@ class ReleasedResourcesIT extends ApiServerFixture {
       assertThat(seen.pods())
           .as(recorded.name())
           .singleElement()
-          .satisfies(
-              pod -> {
-                assertThat(pod.uid()).isEqualTo(released.getMetadata().getUid());
-                assertThat(pod.templateHash()).isEqualTo(seen.facts().templateHash());
-              });
+          .satisfies(pod -> {
+            assertThat(pod.uid()).isEqualTo(released.getMetadata().getUid());
+            assertThat(pod.templateHash()).isEqualTo(seen.facts().templateHash());
+          });
       client.resources(KvorumCluster.class).inNamespace(namespace).withName("kv").delete();
     }
   }

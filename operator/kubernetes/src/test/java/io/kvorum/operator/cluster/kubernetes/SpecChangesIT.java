@@ -95,15 +95,14 @@ class SpecChangesIT extends ApiServerFixture {
     edit("services: {external: {}}");
 
     assertThat(objects())
-        .allSatisfy(
-            object -> {
-              assertThat(object.getMetadata().getLabels())
-                  .doesNotContainKey("team")
-                  .containsKeys("other", ClusterKeys.CLUSTER.name());
-              assertThat(object.getMetadata().getAnnotations())
-                  .doesNotContainKey("note")
-                  .containsKey("other");
-            });
+        .allSatisfy(object -> {
+          assertThat(object.getMetadata().getLabels())
+              .doesNotContainKey("team")
+              .containsKeys("other", ClusterKeys.CLUSTER.name());
+          assertThat(object.getMetadata().getAnnotations())
+              .doesNotContainKey("note")
+              .containsKey("other");
+        });
   }
 
   @Test
@@ -158,14 +157,8 @@ class SpecChangesIT extends ApiServerFixture {
         .inNamespace(namespace)
         .create();
     edit("resources: {requests: {memory: 513Mi}}");
-    await(
-        () ->
-            runtime
-                .surroundings()
-                .facts()
-                .podRejection()
-                .orElse("")
-                .contains("requests.memory=384Mi"));
+    await(() ->
+        runtime.surroundings().facts().podRejection().orElse("").contains("requests.memory=384Mi"));
     edit("resources: {requests: {memory: 512Mi}}");
     assertThat(runtime.surroundings().facts().podRejection()).isEmpty();
   }
@@ -202,9 +195,8 @@ class SpecChangesIT extends ApiServerFixture {
             .persistentVolumeClaims()
             .inNamespace(namespace)
             .withName(member().getSpec().volumeClaimName());
-    claim.edit(
-        kept ->
-            kept.edit().editMetadata().addToFinalizers("example.com/pod").endMetadata().build());
+    claim.edit(kept ->
+        kept.edit().editMetadata().addToFinalizers("example.com/pod").endMetadata().build());
     claim.delete();
     pass();
     assertThat(pod().getMetadata().getUid()).isEqualTo(uid);

@@ -50,11 +50,10 @@ class ThirdPartyCrdsIT extends ApiServerFixture {
     client.resource(definition(CERT_MANAGER, "Certificate")).delete();
     client.resource(definition(MONITORING, "ServiceMonitor")).delete();
     client.resource(definition(MONITORING, "PrometheusRule")).delete();
-    await(
-        () ->
-            !client.supports(CERT_MANAGER, "Certificate")
-                && !client.supports(MONITORING, "ServiceMonitor")
-                && !client.supports(MONITORING, "PrometheusRule"));
+    await(() ->
+        !client.supports(CERT_MANAGER, "Certificate")
+            && !client.supports(MONITORING, "ServiceMonitor")
+            && !client.supports(MONITORING, "PrometheusRule"));
   }
 
   private GenericKubernetesResource find(String api, String kind, String name) {

@@ -147,12 +147,11 @@ class StubApiServerTest {
             "permission denied",
             "exitCode: 0",
             "cannot read the pod's log")
-        .forEach(
-            (terminated, problem) -> {
-              Inspections inspections = inspectionEnded(terminated);
-              assertThat(inspections.reports(cluster, List.of())).isEmpty();
-              assertThat(inspections.problems().get("kv-4")).contains(problem);
-            });
+        .forEach((terminated, problem) -> {
+          Inspections inspections = inspectionEnded(terminated);
+          assertThat(inspections.reports(cluster, List.of())).isEmpty();
+          assertThat(inspections.problems().get("kv-4")).contains(problem);
+        });
   }
 
   @Test

@@ -23,17 +23,16 @@ final class PortCheck {
    */
   static Optional<String> problem(Places places, Collection<Integer> slots, boolean movable) {
     return unusable(places, slots)
-        .map(
-            reason ->
-                reason
-                    + (movable
-                        ? ". Stop the program that uses it, such as etcd or another kvorum up, or"
-                            + " choose other ports with --base-port "
-                            + freeBasePort(places, slots)
-                        : ". The members in "
-                            + places.root()
-                            + " need their ports: stop the program that uses it, or start a new"
-                            + " cluster with other --data and --base-port"));
+        .map(reason ->
+            reason
+                + (movable
+                    ? ". Stop the program that uses it, such as etcd or another kvorum up, or"
+                        + " choose other ports with --base-port "
+                        + freeBasePort(places, slots)
+                    : ". The members in "
+                        + places.root()
+                        + " need their ports: stop the program that uses it, or start a new"
+                        + " cluster with other --data and --base-port"));
   }
 
   private static String freeBasePort(Places places, Collection<Integer> slots) {

@@ -27,10 +27,9 @@ class ClaimsTest {
     assertThat(copy.resolve("member/log/0.log")).hasContent("values");
     try (Stream<Path> all = Files.walk(copy)) {
       assertThat(all)
-          .allSatisfy(
-              path ->
-                  assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(path)))
-                      .isEqualTo(Files.isDirectory(path) ? "rwx------" : "rw-------"));
+          .allSatisfy(path ->
+              assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(path)))
+                  .isEqualTo(Files.isDirectory(path) ? "rwx------" : "rw-------"));
     }
   }
 

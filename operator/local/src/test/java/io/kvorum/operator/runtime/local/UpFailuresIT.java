@@ -164,9 +164,8 @@ class UpFailuresIT {
 
     String password = "--password-file=" + folder.resolve("data/root-password");
     FutureTask<Integer> console =
-        background(
-            () ->
-                ConsoleCommand.run(environment, out, out, ca, "--user=root", password, "--port=0"));
+        background(() ->
+            ConsoleCommand.run(environment, out, out, ca, "--user=root", password, "--port=0"));
     try {
       await("#token=");
       Matcher address = CONSOLE.matcher(output());

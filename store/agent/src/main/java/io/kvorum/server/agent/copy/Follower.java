@@ -455,14 +455,13 @@ final class Follower implements Following.Listener {
     audience.startingOver(
         REPLACED,
         () ->
-            loop.execute(
-                () -> {
-                  contents.close();
-                  store.reset();
-                  obstacles.endStartOver();
-                  dropped.run();
-                  attempts.soon();
-                }));
+            loop.execute(() -> {
+              contents.close();
+              store.reset();
+              obstacles.endStartOver();
+              dropped.run();
+              attempts.soon();
+            }));
   }
 
   /** Keeps the content until a fresh base replaces it (rule 3). */

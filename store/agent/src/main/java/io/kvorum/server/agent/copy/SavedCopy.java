@@ -40,16 +40,15 @@ final class SavedCopy {
     Pairs pairs = new Pairs();
     return state
         .load(settings.messageBytesMax(), pairs)
-        .map(
-            position -> {
-              ResponseHeader header =
-                  ResponseHeader.newBuilder()
-                      .setClusterId(position.clusterId())
-                      .setRaftTerm(position.term())
-                      .setRevision(position.revision())
-                      .build();
-              return new Loaded(Base.of(header, new ArrayList<>(pairs.byKey.values())), position);
-            });
+        .map(position -> {
+          ResponseHeader header =
+              ResponseHeader.newBuilder()
+                  .setClusterId(position.clusterId())
+                  .setRaftTerm(position.term())
+                  .setRevision(position.revision())
+                  .build();
+          return new Loaded(Base.of(header, new ArrayList<>(pairs.byKey.values())), position);
+        });
   }
 
   private final class Pairs implements PairSink {

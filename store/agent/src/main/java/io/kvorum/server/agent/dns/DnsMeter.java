@@ -90,27 +90,24 @@ final class DnsMeter implements MetricSource {
 
   @Override
   public void collect(MetricsText out) {
-    types.forEach(
-        (type, count) ->
-            out.counter(
-                "kvorum_agent_dns_queries_total",
-                "DNS queries by record type.",
-                MetricsText.labels("type", type),
-                count));
-    codes.forEach(
-        (code, count) ->
-            out.counter(
-                "kvorum_agent_dns_responses_total",
-                "DNS responses by response code.",
-                MetricsText.labels("rcode", code),
-                count));
-    forwardFailures.forEach(
-        (reason, count) ->
-            out.counter(
-                "kvorum_agent_dns_forward_failures_total",
-                "Forwarded DNS queries that got no response, by reason.",
-                MetricsText.labels("reason", reason),
-                count));
+    types.forEach((type, count) ->
+        out.counter(
+            "kvorum_agent_dns_queries_total",
+            "DNS queries by record type.",
+            MetricsText.labels("type", type),
+            count));
+    codes.forEach((code, count) ->
+        out.counter(
+            "kvorum_agent_dns_responses_total",
+            "DNS responses by response code.",
+            MetricsText.labels("rcode", code),
+            count));
+    forwardFailures.forEach((reason, count) ->
+        out.counter(
+            "kvorum_agent_dns_forward_failures_total",
+            "Forwarded DNS queries that got no response, by reason.",
+            MetricsText.labels("reason", reason),
+            count));
     out.counter(
             "kvorum_agent_dns_forwarded_total",
             "DNS queries for the upstream resolvers.",

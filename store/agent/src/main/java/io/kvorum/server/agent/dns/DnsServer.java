@@ -192,12 +192,10 @@ public final class DnsServer implements MetricSource, AutoCloseable {
       InetSocketAddress client = query.sender();
       responder
           .respond(Wire.bytes(query.content()), false)
-          .ifPresent(
-              response ->
-                  response.thenAccept(
-                      bytes ->
-                          context.writeAndFlush(
-                              new DatagramPacket(Wire.of(bytes), client), context.voidPromise())));
+          .ifPresent(response ->
+              response.thenAccept(bytes ->
+                  context.writeAndFlush(
+                      new DatagramPacket(Wire.of(bytes), client), context.voidPromise())));
     }
 
     @Override

@@ -76,11 +76,10 @@ final class Exchange {
 
   void start() {
     Future<?> ticks = loop.group().scheduleAtFixedRate(this::tick, 1, 1, TimeUnit.SECONDS);
-    response.whenComplete(
-        (ignored, failure) -> {
-          ticks.cancel(false);
-          List.copyOf(open).forEach(Attempt::close);
-        });
+    response.whenComplete((ignored, failure) -> {
+      ticks.cancel(false);
+      List.copyOf(open).forEach(Attempt::close);
+    });
     askNext();
   }
 
@@ -157,14 +156,13 @@ final class Exchange {
             }
           });
       ChannelFuture connected = bootstrap.connect(upstream);
-      connected.addListener(
-          done -> {
-            if (done.isSuccess()) {
-              send();
-            } else {
-              fail();
-            }
-          });
+      connected.addListener(done -> {
+        if (done.isSuccess()) {
+          send();
+        } else {
+          fail();
+        }
+      });
     }
 
     /** A failed write reaches {@link #exceptionCaught}. */

@@ -93,11 +93,10 @@ final class Forwarder {
     CompletableFuture<Message> response =
         exchange
             .response()
-            .whenComplete(
-                (ignored, failure) -> {
-                  exchanges.remove(key);
-                  exchangesByQuestion.compute(question, (same, n) -> n == 1 ? null : n - 1);
-                });
+            .whenComplete((ignored, failure) -> {
+              exchanges.remove(key);
+              exchangesByQuestion.compute(question, (same, n) -> n == 1 ? null : n - 1);
+            });
     exchanges.put(key, response);
     exchangesByQuestion.merge(question, 1, Integer::sum);
     exchange.start();

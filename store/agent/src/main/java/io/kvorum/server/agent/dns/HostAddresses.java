@@ -79,9 +79,8 @@ final class HostAddresses implements Responder.Hosts, AutoCloseable {
     }
     CompletableFuture<List<InetAddress>> lookup = new CompletableFuture<>();
     lookups.put(key, lookup);
-    lookup.whenComplete(
-        (ignored, failure) ->
-            loop.schedule(() -> lookups.remove(key), Resource.TTL_SECONDS, TimeUnit.SECONDS));
+    lookup.whenComplete((ignored, failure) ->
+        loop.schedule(() -> lookups.remove(key), Resource.TTL_SECONDS, TimeUnit.SECONDS));
     loop.schedule(() -> lookup.cancel(false), TIMEOUT_SECONDS, TimeUnit.SECONDS);
     if (forwarder.isPresent()) {
       askUpstream(key, false, lookup);
@@ -95,20 +94,19 @@ final class HostAddresses implements Responder.Hosts, AutoCloseable {
     forwarder
         .orElseThrow()
         .forward(query(key), tcp)
-        .whenComplete(
-            (response, failure) -> {
-              if (failure != null) {
-                lookup.completeExceptionally(failure);
-              } else if (response.has(Message.TRUNCATED) && !tcp) {
-                askUpstream(key, true, lookup);
-              } else if (response.code() == Answer.NO_ERROR) {
-                lookup.complete(ofType(response.addresses(), key.type()));
-              } else if (response.code() == Answer.NAME_ERROR) {
-                askSystem(key, lookup);
-              } else {
-                lookup.completeExceptionally(new IOException("response code " + response.code()));
-              }
-            });
+        .whenComplete((response, failure) -> {
+          if (failure != null) {
+            lookup.completeExceptionally(failure);
+          } else if (response.has(Message.TRUNCATED) && !tcp) {
+            askUpstream(key, true, lookup);
+          } else if (response.code() == Answer.NO_ERROR) {
+            lookup.complete(ofType(response.addresses(), key.type()));
+          } else if (response.code() == Answer.NAME_ERROR) {
+            askSystem(key, lookup);
+          } else {
+            lookup.completeExceptionally(new IOException("response code " + response.code()));
+          }
+        });
   }
 
   private Message query(Key key) {
@@ -123,13 +121,11 @@ final class HostAddresses implements Responder.Hosts, AutoCloseable {
 
   private void askSystem(Key key, CompletableFuture<List<InetAddress>> lookup) {
     try {
-      blocking.execute(
-          () -> {
-            if (!lookup.isDone()) {
-              CompletableFuture.completedFuture(resolve(key))
-                  .thenAcceptAsync(lookup::complete, loop);
-            }
-          });
+      blocking.execute(() -> {
+        if (!lookup.isDone()) {
+          CompletableFuture.completedFuture(resolve(key)).thenAcceptAsync(lookup::complete, loop);
+        }
+      });
     } catch (RejectedExecutionException full) {
       lookup.completeExceptionally(full);
     }

@@ -85,15 +85,14 @@ final class Responder {
     return forwarder
         .orElseThrow()
         .forward(query, tcp)
-        .handle(
-            (response, failure) -> {
-              if (failure != null) {
-                return encode(query, Answer.failure(Answer.SERVER_FAILURE), tcp);
-              }
-              meter.answered(type, response.code(), response.has(Message.TRUNCATED));
-              // Equal queries share one response, so it may have the id of another one.
-              return query.id().concat(response.bytes().substring(Message.ID_BYTES));
-            });
+        .handle((response, failure) -> {
+          if (failure != null) {
+            return encode(query, Answer.failure(Answer.SERVER_FAILURE), tcp);
+          }
+          meter.answered(type, response.code(), response.has(Message.TRUNCATED));
+          // Equal queries share one response, so it may have the id of another one.
+          return query.id().concat(response.bytes().substring(Message.ID_BYTES));
+        });
   }
 
   /** Stub resolvers do not follow a CNAME, so the answer needs the addresses of its hosts. */
@@ -101,18 +100,17 @@ final class Responder {
     List<CompletableFuture<List<InetAddress>>> lookups =
         result.hosts().stream().map(host -> hosts.addresses(host, type)).toList();
     return CompletableFuture.allOf(lookups.toArray(CompletableFuture<?>[]::new))
-        .handle(
-            (all, failure) -> {
-              List<InetAddress> found =
-                  lookups.stream()
-                      .filter(lookup -> !lookup.isCompletedExceptionally())
-                      .flatMap(lookup -> lookup.join().stream())
-                      .toList();
-              Answer answer = result.answer().withAddresses(found);
-              return failure == null || answer.answers().stream().anyMatch(r -> r.type() == type)
-                  ? answer
-                  : Answer.failure(Answer.SERVER_FAILURE);
-            });
+        .handle((all, failure) -> {
+          List<InetAddress> found =
+              lookups.stream()
+                  .filter(lookup -> !lookup.isCompletedExceptionally())
+                  .flatMap(lookup -> lookup.join().stream())
+                  .toList();
+          Answer answer = result.answer().withAddresses(found);
+          return failure == null || answer.answers().stream().anyMatch(r -> r.type() == type)
+              ? answer
+              : Answer.failure(Answer.SERVER_FAILURE);
+        });
   }
 
   private CompletableFuture<ByteString> failure(Message query, int code, boolean tcp) {

@@ -51,12 +51,11 @@ record RestoredServices(ServiceMap table, Position position, Map<String, Duratio
               }
               table
                   .parse(key, kept.map(KeptEntry::entry).orElse(value))
-                  .ifPresent(
-                      instance -> {
-                        table.put(key, instance);
-                        left.ifPresent(time -> keptFor.put(key, time));
-                        budget.put(key, ServiceMap.heapBytes(key, instance)).forEach(drop);
-                      });
+                  .ifPresent(instance -> {
+                    table.put(key, instance);
+                    left.ifPresent(time -> keptFor.put(key, time));
+                    budget.put(key, ServiceMap.heapBytes(key, instance)).forEach(drop);
+                  });
             });
     return position.map(found -> new RestoredServices(table, found, keptFor));
   }

@@ -68,12 +68,11 @@ public record ServiceInstance(
 
   private static Map<String, Integer> namedPorts(Map<String, String> metadata) {
     Map<String, Integer> ports = new HashMap<>();
-    metadata.forEach(
-        (key, value) -> {
-          if (key.startsWith(ServiceEntry.PORT_PREFIX) && number(value, 0) > 0) {
-            ports.put(shared(key.substring(ServiceEntry.PORT_PREFIX.length())), number(value, 0));
-          }
-        });
+    metadata.forEach((key, value) -> {
+      if (key.startsWith(ServiceEntry.PORT_PREFIX) && number(value, 0) > 0) {
+        ports.put(shared(key.substring(ServiceEntry.PORT_PREFIX.length())), number(value, 0));
+      }
+    });
     return Map.copyOf(ports);
   }
 

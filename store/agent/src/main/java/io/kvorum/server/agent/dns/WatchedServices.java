@@ -71,9 +71,8 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
   private final RandomGenerator random;
   private final long salt;
   private final SynchronizationContext queue =
-      new SynchronizationContext(
-          (thread, failure) ->
-              LOG.error("unexpected error while watching the registered services", failure));
+      new SynchronizationContext((thread, failure) ->
+          LOG.error("unexpected error while watching the registered services", failure));
   private final ServiceMap services;
   private final Optional<SavedState> saved;
   private final LongAdder passedOver = new LongAdder();
@@ -105,9 +104,8 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
     this.services = new ServiceMap(prefix, salt);
     this.saved = saved;
     saved
-        .flatMap(
-            state ->
-                RestoredServices.load(state, new ServiceMap(prefix, salt), settings.keepExpired()))
+        .flatMap(state ->
+            RestoredServices.load(state, new ServiceMap(prefix, salt), settings.keepExpired()))
         .ifPresent(this::restore);
   }
 
@@ -117,10 +115,8 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
     restoredKept.set(restored.keptFor().size());
     restored
         .keptFor()
-        .forEach(
-            (key, left) ->
-                queue.schedule(
-                    () -> endRetention(key), left.toMillis(), TimeUnit.MILLISECONDS, timer));
+        .forEach((key, left) ->
+            queue.schedule(() -> endRetention(key), left.toMillis(), TimeUnit.MILLISECONDS, timer));
     LOG.info(
         "serving the saved DNS records until the cluster responds",
         "instances",
@@ -141,15 +137,11 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
 
   /** Starts to read from the cluster, or from the agent's own copy of it. Call this only once. */
   public void start(Channel channel) {
-    queue.execute(
-        () -> {
-          changes = Optional.of(new Changes(channel));
-          changes.get().followed.start(services.serial());
-          changes
-              .get()
-              .saving
-              .ifPresent(it -> duties.every("dns-save", queue, 1_000, 1_000, it::save));
-        });
+    queue.execute(() -> {
+      changes = Optional.of(new Changes(channel));
+      changes.get().followed.start(services.serial());
+      changes.get().saving.ifPresent(it -> duties.every("dns-save", queue, 1_000, 1_000, it::save));
+    });
   }
 
   /** Waits until the table has been restored or read for the first time, or the time is over. */

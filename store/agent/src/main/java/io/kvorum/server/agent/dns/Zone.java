@@ -162,14 +162,13 @@ final class Zone {
         .filter(instance -> port.applyAsInt(instance) > 0)
         .sorted(Comparator.comparingInt(ServiceInstance::priority))
         .limit(RECORDS_MAX)
-        .forEach(
-            instance -> {
-              String target = target(service, instance);
-              if (fits(target)) {
-                answers.add(Resource.service(instance, port.applyAsInt(instance), target));
-                instance.address().ifPresent(at -> additional.add(Resource.address(target, at)));
-              }
-            });
+        .forEach(instance -> {
+          String target = target(service, instance);
+          if (fits(target)) {
+            answers.add(Resource.service(instance, port.applyAsInt(instance), target));
+            instance.address().ifPresent(at -> additional.add(Resource.address(target, at)));
+          }
+        });
     return answers.isEmpty()
         ? empty(Answer.NO_ERROR)
         : Answer.found(List.copyOf(answers), List.copyOf(additional));

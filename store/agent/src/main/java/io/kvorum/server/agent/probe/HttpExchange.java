@@ -75,13 +75,12 @@ final class HttpExchange {
               .setUseRfc9112TransferEncoding(false)
               .setAllowDuplicateContentLengths(true)
               .setValidateHeaders(false);
-      onEventLoop(
-          () -> {
-            channel.pipeline().addBefore("errors", null, new HttpClientCodec(limits, false, false));
-            channel.pipeline().addBefore("errors", null, reader);
-            channel.writeAndFlush(request).addListener(reader::failIfUnsuccessful);
-            return channel.config().setAutoRead(true);
-          });
+      onEventLoop(() -> {
+        channel.pipeline().addBefore("errors", null, new HttpClientCodec(limits, false, false));
+        channel.pipeline().addBefore("errors", null, reader);
+        channel.writeAndFlush(request).addListener(reader::failIfUnsuccessful);
+        return channel.config().setAutoRead(true);
+      });
     }
     return await(reader.head());
   }
@@ -118,25 +117,23 @@ final class HttpExchange {
     tls.setHandshakeTimeoutMillis(0);
     // An HTTP/2 server speaks first, so its codec must be there when the handshake ends.
     tls.handshakeFuture()
-        .addListener(
-            done -> {
-              if (ApplicationProtocolNames.HTTP_2.equals(tls.applicationProtocol())) {
-                addHttp2Codec();
-              }
-            });
+        .addListener(done -> {
+          if (ApplicationProtocolNames.HTTP_2.equals(tls.applicationProtocol())) {
+            addHttp2Codec();
+          }
+        });
     channel.pipeline().addFirst(tls);
     await(tls.handshakeFuture());
     return ApplicationProtocolNames.HTTP_2.equals(tls.applicationProtocol());
   }
 
   private Channel openStream() throws ProbeException, InterruptedException {
-    onEventLoop(
-        () -> {
-          if (channel.pipeline().get(Http2MultiplexHandler.class) == null) {
-            addHttp2Codec();
-          }
-          return channel.config().setAutoRead(true);
-        });
+    onEventLoop(() -> {
+      if (channel.pipeline().get(Http2MultiplexHandler.class) == null) {
+        addHttp2Codec();
+      }
+      return channel.config().setAutoRead(true);
+    });
     Channel stream =
         await(
             new Http2StreamChannelBootstrap(channel)

@@ -79,12 +79,11 @@ public final class ProbeHeaders {
       headers.add("User-Agent", USER_AGENT);
     }
     first("User-Agent").ifPresent(agent -> headers.add("User-Agent", utf8(agent)));
-    values.forEach(
-        (name, all) -> {
-          if (!NOT_COPIED.contains(name)) {
-            all.forEach(value -> headers.add(name, utf8(value)));
-          }
-        });
+    values.forEach((name, all) -> {
+      if (!NOT_COPIED.contains(name)) {
+        all.forEach(value -> headers.add(name, utf8(value)));
+      }
+    });
     if (!values.containsKey("Accept")) {
       headers.add("Accept", "*/*");
     } else if (first("Accept").isEmpty()) {

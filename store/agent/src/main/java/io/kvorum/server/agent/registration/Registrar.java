@@ -215,13 +215,12 @@ public final class Registrar implements MetricSource, AutoCloseable {
             "kvorum_agent_registration_ttl_seconds",
             "Requested time in seconds that the entry remains after the agent has died.",
             settings.ttlSeconds());
-    events.forEach(
-        (reason, count) ->
-            out.counter(
-                "kvorum_agent_registration_events_total",
-                "Events of the registration by reason.",
-                MetricsText.labels("reason", reason),
-                count));
+    events.forEach((reason, count) ->
+        out.counter(
+            "kvorum_agent_registration_events_total",
+            "Events of the registration by reason.",
+            MetricsText.labels("reason", reason),
+            count));
   }
 
   private final class ProbeResults implements ReadinessMonitor.Listener {

@@ -242,11 +242,10 @@ public final class SavedState {
 
   private boolean isStored(Position position) {
     return stored
-        .filter(
-            known ->
-                known.revision() == position.revision()
-                    && known.clusterId() == position.clusterId()
-                    && known.historyId().equals(position.historyId()))
+        .filter(known ->
+            known.revision() == position.revision()
+                && known.clusterId() == position.clusterId()
+                && known.historyId().equals(position.historyId()))
         .isPresent();
   }
 

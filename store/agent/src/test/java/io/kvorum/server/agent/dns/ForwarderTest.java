@@ -150,14 +150,13 @@ class ForwarderTest {
   @ValueSource(booleans = {false, true})
   void messagesThatDoNotAnswerTheQueryAreIgnored(boolean tcp) throws Exception {
     start(
-        upstream(
-            (q, byTcp) ->
-                List.of(
-                    response(query(8, "a.test"), 0, 1),
-                    response(query(7, "b.test"), 0, 2),
-                    q,
-                    new byte[3],
-                    response(q, 0, 3))));
+        upstream((q, byTcp) ->
+            List.of(
+                response(query(8, "a.test"), 0, 1),
+                response(query(7, "b.test"), 0, 2),
+                q,
+                new byte[3],
+                response(q, 0, 3))));
     assertThat(ask("a.test", tcp).answers()).hasSize(3);
   }
 
@@ -205,11 +204,10 @@ class ForwarderTest {
   void equalQueriesShareAnExchangeAndKeepTheirIds() throws Exception {
     CountDownLatch go = new CountDownLatch(1);
     FakeResolver upstream =
-        upstream(
-            (q, tcp) -> {
-              go.await();
-              return ANSWERS.respond(q, tcp);
-            });
+        upstream((q, tcp) -> {
+          go.await();
+          return ANSWERS.respond(q, tcp);
+        });
     start(upstream);
     try (DatagramSocket socket = new DatagramSocket()) {
       for (int id = 0; id < 100; id++) {

@@ -104,16 +104,15 @@ class ResponderTest {
     int refused =
         Fuzz.of(5_000, samples)
             .refusedWith(IOException.class)
-            .run(
-                input -> {
-                  ByteString response =
-                      responder
-                          .respond(ByteString.copyFrom(input), false)
-                          .orElseThrow(IOException::new)
-                          .join();
-                  assertThat(DnsMessage.parse(response.toByteArray()).questions())
-                      .hasSizeLessThanOrEqualTo(1);
-                });
+            .run(input -> {
+              ByteString response =
+                  responder
+                      .respond(ByteString.copyFrom(input), false)
+                      .orElseThrow(IOException::new)
+                      .join();
+              assertThat(DnsMessage.parse(response.toByteArray()).questions())
+                  .hasSizeLessThanOrEqualTo(1);
+            });
     assertThat(refused).isPositive();
   }
 

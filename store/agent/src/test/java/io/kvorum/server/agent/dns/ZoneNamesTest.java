@@ -35,10 +35,9 @@ class ZoneNamesTest {
       return answer.code() == Answer.NAME_ERROR ? "NXDOMAIN" : "NODATA";
     }
     return answer.answers().stream()
-        .map(
-            record ->
-                record.data().byteAt(record.data().size() - 1)
-                    + (record.target().isEmpty() ? "" : "@" + record.target()))
+        .map(record ->
+            record.data().byteAt(record.data().size() - 1)
+                + (record.target().isEmpty() ? "" : "@" + record.target()))
         .sorted()
         .collect(Collectors.joining(" "));
   }

@@ -284,11 +284,10 @@ class ProberTest {
             ServingStatus status =
                 request.getService().equals("my.Service") ? health : ServingStatus.UNKNOWN;
             CompletableFuture.delayedExecutor(healthDelayMillis, TimeUnit.MILLISECONDS)
-                .execute(
-                    () -> {
-                      out.onNext(HealthCheckResponse.newBuilder().setStatus(status).build());
-                      out.onCompleted();
-                    });
+                .execute(() -> {
+                  out.onNext(HealthCheckResponse.newBuilder().setStatus(status).build());
+                  out.onCompleted();
+                });
           }
         };
     return builder.addService(service).build().start();

@@ -33,20 +33,19 @@ class SavedFormatFuzzTest {
     int refused =
         Fuzz.of(500, List.of(content(pair), content(commit)))
             .refusedWith(IOException.class)
-            .run(
-                record -> {
-                  ByteArrayOutputStream out = new ByteArrayOutputStream();
-                  SavedFormat.writeHeader(out, TEXT);
-                  CRC32C checksum = new CRC32C();
-                  checksum.update(record);
-                  ByteBuffer frame = ByteBuffer.allocate(FRAME_BYTES);
-                  frame.putInt(record.length).putInt(~record.length);
-                  out.write(frame.putInt((int) checksum.getValue()).array());
-                  out.write(record);
-                  commit.writeTo(out);
-                  Files.write(file, out.toByteArray());
-                  SavedFormat.read(file, TEXT, 1 << 20, 4, (_, _) -> {});
-                });
+            .run(record -> {
+              ByteArrayOutputStream out = new ByteArrayOutputStream();
+              SavedFormat.writeHeader(out, TEXT);
+              CRC32C checksum = new CRC32C();
+              checksum.update(record);
+              ByteBuffer frame = ByteBuffer.allocate(FRAME_BYTES);
+              frame.putInt(record.length).putInt(~record.length);
+              out.write(frame.putInt((int) checksum.getValue()).array());
+              out.write(record);
+              commit.writeTo(out);
+              Files.write(file, out.toByteArray());
+              SavedFormat.read(file, TEXT, 1 << 20, 4, (_, _) -> {});
+            });
     assertThat(refused).isPositive();
   }
 

@@ -123,16 +123,15 @@ final class FilePermissionFixer {
     List<String> all = new ArrayList<>(warnings);
     open.entrySet().stream()
         .findFirst()
-        .map(
-            first ->
-                "other users may read "
-                    + first.getKey()
-                    + (open.size() > 1
-                        ? " and " + (open.size() - 1) + " more files with"
-                        : ", which contains")
-                    + " data of this member, and their permissions could not be changed ("
-                    + first.getValue()
-                    + "); run chmod go-rwx on them")
+        .map(first ->
+            "other users may read "
+                + first.getKey()
+                + (open.size() > 1
+                    ? " and " + (open.size() - 1) + " more files with"
+                    : ", which contains")
+                + " data of this member, and their permissions could not be changed ("
+                + first.getValue()
+                + "); run chmod go-rwx on them")
         .ifPresent(all::add);
     return all;
   }

@@ -205,10 +205,9 @@ public record ForceGuard(ServerConfig.Cluster options, long memberId, MachineSta
     List<String> running =
         voters.stream()
             .filter(member -> member.id() != memberId)
-            .filter(
-                member ->
-                    peers.ask(member.peerUrls(), ASK_MILLIS).stream()
-                        .anyMatch(response -> response.getClusterId() == clusterId))
+            .filter(member ->
+                peers.ask(member.peerUrls(), ASK_MILLIS).stream()
+                    .anyMatch(response -> response.getClusterId() == clusterId))
             .map(member -> member.peerUrls().getFirst())
             .toList();
     long self = voters.stream().filter(member -> member.id() == memberId).count();

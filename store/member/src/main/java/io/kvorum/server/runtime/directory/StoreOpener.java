@@ -115,13 +115,12 @@ public final class StoreOpener {
       }
       requireContinued();
       MvccStore store = VersionedStore.open(directory.store(), options);
-      earlier.ifPresent(
-          stop ->
-              repairs.repaired(
-                  Part.SEGMENT,
-                  stop.damage().file().toString(),
-                  "opened the store again, and applied the WAL to its checkpoint",
-                  0));
+      earlier.ifPresent(stop ->
+          repairs.repaired(
+              Part.SEGMENT,
+              stop.damage().file().toString(),
+              "opened the store again, and applied the WAL to its checkpoint",
+              0));
       return store;
     } catch (StoreCorruptException damage) {
       replace(damage, options);

@@ -26,13 +26,12 @@ record StoreOwner(long memberId, History history, boolean separateVolume, long s
         .read()
         .filter(bytes -> bytes.length == BYTES)
         .map(ByteBuffer::wrap)
-        .map(
-            in ->
-                new StoreOwner(
-                    in.getLong(),
-                    new History(in.getLong(), in.getLong()),
-                    in.get() != 0,
-                    in.getLong()));
+        .map(in ->
+            new StoreOwner(
+                in.getLong(),
+                new History(in.getLong(), in.getLong()),
+                in.get() != 0,
+                in.getLong()));
   }
 
   /** Writes the file durably, unless it has this content. */

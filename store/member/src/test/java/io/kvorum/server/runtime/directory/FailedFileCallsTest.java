@@ -115,12 +115,11 @@ class FailedFileCallsTest {
     write(running, "lock");
     Files.setLastModifiedTime(running, FileTime.fromMillis(0));
     FaultyFileSystem disk =
-        new FaultyFileSystem(
-            (_, file) -> {
-              if (file.equals(running.resolve("lock"))) {
-                throw new IOException(FaultyFileSystem.EIO);
-              }
-            });
+        new FaultyFileSystem((_, file) -> {
+          if (file.equals(running.resolve("lock"))) {
+            throw new IOException(FaultyFileSystem.EIO);
+          }
+        });
     List<String> warnings = new ArrayList<>();
     ScratchDirectory.forAgent(disk.wrap(temp), warnings::add).close();
     assertThat(running).exists();

@@ -276,11 +276,10 @@ class MixedUpStoreTest {
         (call, file) ->
             attempts.addAndGet(call.equals("delete") && file.endsWith("replacement") ? 1 : 0);
     FutureTask<Void> start =
-        new FutureTask<>(
-            () -> {
-              member.start();
-              return null;
-            });
+        new FutureTask<>(() -> {
+          member.start();
+          return null;
+        });
     Thread.ofPlatform().daemon().start(start);
     try {
       Await.until("both members were asked", () -> attempts.get() >= 2 || start.isDone());

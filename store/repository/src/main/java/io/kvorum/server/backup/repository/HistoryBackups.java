@@ -40,9 +40,8 @@ public record HistoryBackups(
               Optional.ofNullable(historyOfChain.get(order.root(backup).id())));
       groups.computeIfAbsent(key, _ -> new ArrayList<>()).add(backup);
     }
-    groups.forEach(
-        (key, group) ->
-            group.sort(key.history().isPresent() ? order.byLog() : BackupOrder.BY_CLOCK));
+    groups.forEach((key, group) ->
+        group.sort(key.history().isPresent() ? order.byLog() : BackupOrder.BY_CLOCK));
     return groups.entrySet().stream()
         .map(e -> new HistoryBackups(e.getKey().clusterId(), e.getKey().history(), e.getValue()))
         .toList();

@@ -59,10 +59,9 @@ final class ManifestCatalog {
     Instant newest =
         listed.stream().map(StoredObject::modified).max(Instant::compareTo).orElse(Instant.EPOCH);
     return listed.stream()
-        .filter(
-            object ->
-                object.bytes() <= MANIFEST_BYTES_MAX
-                    && object.modified().isBefore(newest.minusSeconds(60)))
+        .filter(object ->
+            object.bytes() <= MANIFEST_BYTES_MAX
+                && object.modified().isBefore(newest.minusSeconds(60)))
         .collect(Collectors.groupingBy(ManifestCatalog::day));
   }
 

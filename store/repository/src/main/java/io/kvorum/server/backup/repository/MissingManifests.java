@@ -146,9 +146,8 @@ record MissingManifests(ObjectStore store, Manifests manifests) {
     return objects.stream()
         .filter(object -> !isAbandoned(object))
         .map(StoredObject::name)
-        .filter(
-            name ->
-                !references.published().contains(name) && !references.released().containsKey(name))
+        .filter(name ->
+            !references.published().contains(name) && !references.released().containsKey(name))
         .collect(Collectors.toSet());
   }
 

@@ -43,11 +43,10 @@ final class ParallelRequests {
       List<Future<T>> results = new ArrayList<>();
       for (T item : items) {
         results.add(
-            pool.submit(
-                () -> {
-                  request.run(item);
-                  return item;
-                }));
+            pool.submit(() -> {
+              request.run(item);
+              return item;
+            }));
       }
       for (Future<T> result : results) {
         result.get();

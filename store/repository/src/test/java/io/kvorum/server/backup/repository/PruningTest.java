@@ -271,10 +271,8 @@ class PruningTest {
       List<String> wholeChains =
           newestFirst.stream()
               .filter(id -> id.startsWith("f"))
-              .filter(
-                  id ->
-                      whole.contains(id.replace('f', 'd'))
-                          || !listed.contains(id.replace('f', 'd')))
+              .filter(id ->
+                  whole.contains(id.replace('f', 'd')) || !listed.contains(id.replace('f', 'd')))
               .toList();
       now = now.plus(Duration.ofDays(2));
       try {
@@ -306,11 +304,10 @@ class PruningTest {
       race.begin(() -> prune(keepLast(1), false));
       race.begin(() -> delta("e3", "d3"));
       // This one reuses a segment of a backup that is being deleted.
-      race.begin(
-          () -> {
-            Repository repository = open();
-            repository.publish(Backups.full(repository, "f4", 4 * DAY, 0, DAY));
-          });
+      race.begin(() -> {
+        Repository repository = open();
+        repository.publish(Backups.full(repository, "f4", 4 * DAY, 0, DAY));
+      });
       while (race.open() > 0) {
         race.advance();
       }

@@ -34,11 +34,10 @@ class FastSignaturesTest {
 
   private Provider warm(Optional<Provider> library) {
     Provider provider =
-        new FastSignatures(
-            () -> {
-              loads++;
-              return library;
-            });
+        new FastSignatures(() -> {
+          loads++;
+          return library;
+        });
     try {
       KeyPair keys = ec("secp256r1");
       int before = loads;

@@ -141,20 +141,18 @@ public final class Adoption implements Rung {
     }
     boolean overdue =
         pods.stream()
-            .allMatch(
-                pod ->
-                    MemberProgress.stalledFor(situation, Api.time(pod.createdAt()))
-                            .compareTo(STEP_TIMEOUT)
-                        >= 0);
+            .allMatch(pod ->
+                MemberProgress.stalledFor(situation, Api.time(pod.createdAt()))
+                        .compareTo(STEP_TIMEOUT)
+                    >= 0);
     Optional<MemberView> next =
         members.stream().filter(member -> member.pod().isEmpty()).max(byLog(situation));
     Optional<MemberView> outdated =
         members.stream()
-            .filter(
-                member ->
-                    situation.updatedByRestart(member)
-                        && !RestartOrder.serves(situation, member)
-                        && !member.pod().orElseThrow().terminating())
+            .filter(member ->
+                situation.updatedByRestart(member)
+                    && !RestartOrder.serves(situation, member)
+                    && !member.pod().orElseThrow().terminating())
             .findFirst();
     if (next.isPresent() && (overdue || pods.size() < Situation.quorum(members.size()))) {
       MemberView member = next.get();

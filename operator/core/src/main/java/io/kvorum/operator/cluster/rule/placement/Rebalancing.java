@@ -252,13 +252,12 @@ public final class Rebalancing implements Rung {
     return Guards.add(situation)
         .or(() -> Guards.all(situation, kind, move.member()))
         .map(blocked -> "the move waits for " + blocked.guard().label() + ": " + blocked.reason())
-        .or(
-            () ->
-                situation
-                    .observation()
-                    .placement()
-                    .podRejection()
-                    .map(why -> "the API server would reject a new pod: " + why));
+        .or(() ->
+            situation
+                .observation()
+                .placement()
+                .podRejection()
+                .map(why -> "the API server would reject a new pod: " + why));
   }
 
   private static String describe(Move move) {

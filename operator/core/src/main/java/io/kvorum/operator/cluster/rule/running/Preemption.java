@@ -148,13 +148,12 @@ final class Preemption {
     String why = describe(running) + " was interrupted by the more urgent " + describe(next);
     situation
         .operationOf(running)
-        .ifPresent(
-            operation ->
-                draft.operation(
-                    operation,
-                    Phase.FAILED,
-                    "",
-                    why + "; request it again when the cluster is healthy"));
+        .ifPresent(operation ->
+            draft.operation(
+                operation,
+                Phase.FAILED,
+                "",
+                why + "; request it again when the cluster is healthy"));
     draft.event(EventReason.INTERRUPTED, running.member(), why);
     draft.memory().lastDisruption(Api.time(situation.at()));
     draft.ended();

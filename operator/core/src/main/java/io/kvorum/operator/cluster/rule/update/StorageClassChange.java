@@ -110,10 +110,8 @@ public final class StorageClassChange implements Rung {
                   + situation.status().memory().retryAfter()));
     }
     return Guards.add(situation)
-        .or(
-            () ->
-                new Rested()
-                    .check(situation, new Guard.Disruption(Guard.Kind.ADD, Optional.empty())));
+        .or(() ->
+            new Rested().check(situation, new Guard.Disruption(Guard.Kind.ADD, Optional.empty())));
   }
 
   private static String names(List<MemberView> members) {

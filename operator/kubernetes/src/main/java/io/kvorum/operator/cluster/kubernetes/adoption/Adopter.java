@@ -64,13 +64,12 @@ public final class Adopter {
     return Owners.isOwner(member, pod)
         || (hasNoController(pod)
             && pod.getSpec().getVolumes().stream()
-                .anyMatch(
-                    volume ->
-                        volume.getPersistentVolumeClaim() != null
-                            && member
-                                .getSpec()
-                                .volumeClaimName()
-                                .equals(volume.getPersistentVolumeClaim().getClaimName())));
+                .anyMatch(volume ->
+                    volume.getPersistentVolumeClaim() != null
+                        && member
+                            .getSpec()
+                            .volumeClaimName()
+                            .equals(volume.getPersistentVolumeClaim().getClaimName())));
   }
 
   /**
@@ -130,10 +129,9 @@ public final class Adopter {
             .forEach(pod -> own(pod, member, List.of()));
       }
       named(claims, member.getSpec().volumeClaimName())
-          .ifPresent(
-              claim ->
-                  RefusedException.tolerate(
-                      () -> annotate(claim, AdoptionAnnotations.ofClaim(cluster, member))));
+          .ifPresent(claim ->
+              RefusedException.tolerate(
+                  () -> annotate(claim, AdoptionAnnotations.ofClaim(cluster, member))));
     }
     boolean formed = !AdoptionAnnotations.ofCluster(cluster).isEmpty();
     if (!formed && !seen.members().isEmpty()) {
@@ -143,11 +141,9 @@ public final class Adopter {
     if (formed && initial.isPresent() && initial.get().equals(cluster.getSpec().bootstrap())) {
       ExistingData.unused(new Situation(seen)).stream()
           .filter(volume -> wasPassedOver(cluster, volume))
-          .forEach(
-              volume ->
-                  named(claims, volume.name())
-                      .ifPresent(
-                          claim -> RefusedException.tolerate(() -> supersede(claim, volume))));
+          .forEach(volume ->
+              named(claims, volume.name())
+                  .ifPresent(claim -> RefusedException.tolerate(() -> supersede(claim, volume))));
     }
   }
 
@@ -220,13 +216,12 @@ public final class Adopter {
   private void adoptPasswords(KvorumCluster cluster) {
     String name = cluster.getMetadata().getName();
     Stream.of(Names.rootCredentials(name), Names.operatorLogin(name))
-        .map(
-            secret ->
-                client
-                    .secrets()
-                    .inNamespace(cluster.getMetadata().getNamespace())
-                    .withName(secret)
-                    .get())
+        .map(secret ->
+            client
+                .secrets()
+                .inNamespace(cluster.getMetadata().getNamespace())
+                .withName(secret)
+                .get())
         .filter(secret -> secret != null && Ownership.isManagedFor(secret, name))
         .forEach(secret -> own(secret, cluster, List.of()));
   }

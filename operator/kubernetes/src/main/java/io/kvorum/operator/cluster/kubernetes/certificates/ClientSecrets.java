@@ -34,17 +34,11 @@ final class ClientSecrets {
     return Stream.of(
             Map.of(UserKeys.USER_OF.name(), name, UserKeys.USER_OF_NAMESPACE.name(), own),
             Map.of(UserKeys.AGENT_OF.name(), name, UserKeys.AGENT_OF_NAMESPACE.name(), own))
-        .flatMap(
-            labels ->
-                inAllowedNamespaces(
-                    cluster,
-                    namespace ->
-                        client
-                            .secrets()
-                            .inNamespace(namespace)
-                            .withLabels(labels)
-                            .list()
-                            .getItems()))
+        .flatMap(labels ->
+            inAllowedNamespaces(
+                cluster,
+                namespace ->
+                    client.secrets().inNamespace(namespace).withLabels(labels).list().getItems()))
         .toList();
   }
 
@@ -60,16 +54,11 @@ final class ClientSecrets {
                     .getItems())
         .filter(pod -> !Surroundings.pod(pod).ended() && AgentContainer.lacksCertificate(pod))
         .map(Pod::getMetadata)
-        .filter(
-            pod ->
-                Declaration.of(pod, pod.getNamespace())
-                    .filter(
-                        asked ->
-                            asked
-                                .cluster()
-                                .namespace()
-                                .equals(cluster.getMetadata().getNamespace()))
-                    .isPresent())
+        .filter(pod ->
+            Declaration.of(pod, pod.getNamespace())
+                .filter(asked ->
+                    asked.cluster().namespace().equals(cluster.getMetadata().getNamespace()))
+                .isPresent())
         .map(pod -> pod.getNamespace() + "/" + pod.getName())
         .findFirst();
   }

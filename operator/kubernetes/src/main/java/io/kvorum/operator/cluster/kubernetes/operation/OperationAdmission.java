@@ -118,10 +118,9 @@ public final class OperationAdmission implements Reconciler<KvorumOperation> {
 
   private Optional<Verdict> verdict(Optional<KvorumCluster> cluster, KvorumOperation operation) {
     return Unsupported.in(operation)
-        .or(
-            () ->
-                Optional.of(RestoredOperations.MESSAGE)
-                    .filter(_ -> RestoredOperations.isRestored(operation)))
+        .or(() ->
+            Optional.of(RestoredOperations.MESSAGE)
+                .filter(_ -> RestoredOperations.isRestored(operation)))
         .map(why -> new Verdict(Phase.REJECTED, why))
         .or(() -> cluster.flatMap(one -> records.verdict(one, operation)));
   }

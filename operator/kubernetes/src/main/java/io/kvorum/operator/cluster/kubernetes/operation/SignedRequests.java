@@ -56,16 +56,15 @@ public final class SignedRequests {
   public void sign(KvorumOperation operation) {
     readKey()
         .or(this::createKey)
-        .ifPresent(
-            key -> {
-              // The dry run shows the spec with its defaults, and the API server's clock.
-              KvorumOperation accepted = client.resource(operation).dryRun().create();
-              String time = accepted.getMetadata().getCreationTimestamp();
-              operation
-                  .getMetadata()
-                  .getAnnotations()
-                  .put(ClusterKeys.REQUEST_SIGNATURE.name(), signature(key, accepted, time));
-            });
+        .ifPresent(key -> {
+          // The dry run shows the spec with its defaults, and the API server's clock.
+          KvorumOperation accepted = client.resource(operation).dryRun().create();
+          String time = accepted.getMetadata().getCreationTimestamp();
+          operation
+              .getMetadata()
+              .getAnnotations()
+              .put(ClusterKeys.REQUEST_SIGNATURE.name(), signature(key, accepted, time));
+        });
   }
 
   /** Returns who has requested the operation, or an empty name if nothing proves that. */

@@ -61,9 +61,8 @@ public final class NodePlacement {
     bound.values().forEach(name -> volumes.computeIfAbsent(name, readVolume));
     List<Node> nodes = candidates(cluster.getSpec().podTemplate(), defaults, all, pods, now);
     Map<String, Set<String>> reachable = new HashMap<>();
-    bound.forEach(
-        (member, name) ->
-            volumes.get(name).ifPresent(volume -> reachable.put(member, reachable(volume, nodes))));
+    bound.forEach((member, name) ->
+        volumes.get(name).ifPresent(volume -> reachable.put(member, reachable(volume, nodes))));
     return new Placement(
         nodes.stream().map(this::describe).toList(),
         reachable,

@@ -55,11 +55,10 @@ public final class KubernetesRevisions implements RevisionStore {
     this.defaults = defaults;
     this.record =
         stored(cluster, members)
-            .or(
-                () ->
-                    new UnrecordedRevision(cluster, defaults, this::configFile)
-                        .find(members, pods)
-                        .map(served -> RevisionRecord.first(cluster, served)));
+            .or(() ->
+                new UnrecordedRevision(cluster, defaults, this::configFile)
+                    .find(members, pods)
+                    .map(served -> RevisionRecord.first(cluster, served)));
   }
 
   /** Members that a new KvorumCluster has adopted pass their record on to it. */
@@ -103,10 +102,9 @@ public final class KubernetesRevisions implements RevisionStore {
             || record.filter(found -> !found.served().pullPolicy().equals(policy)).isEmpty();
     return pods.stream()
         .filter(pod -> pod.getMetadata().getName().equals(member))
-        .allMatch(
-            pod ->
-                SpecMetadata.ofPods(cluster).patch(pod).isEmpty()
-                    && (safePolicy || PullSettings.policy(pod).equals(policy)));
+        .allMatch(pod ->
+            SpecMetadata.ofPods(cluster).patch(pod).isEmpty()
+                && (safePolicy || PullSettings.policy(pod).equals(policy)));
   }
 
   @Override

@@ -41,14 +41,10 @@ public final class RolloutCoordinator {
     Caches caches = installation.caches();
     choice =
         StagedImageRollout.previousImage(defaults, cluster, members, pods)
-            .map(
-                kept ->
-                    StagedImageRollout.of(
-                            defaults,
-                            caches.clusters(),
-                            caches.pods(),
-                            installation.clock().instant())
-                        .choose(cluster, kept, pods))
+            .map(kept ->
+                StagedImageRollout.of(
+                        defaults, caches.clusters(), caches.pods(), installation.clock().instant())
+                    .choose(cluster, kept, pods))
             .orElseGet(() -> new StagedImageRollout.Choice(defaults, ""));
     otherRollouts =
         installation
@@ -78,14 +74,11 @@ public final class RolloutCoordinator {
   public void rememberImages(KvorumCluster cluster, List<Pod> pods) {
     String template = TemplateHash.of(cluster, defaults());
     pods.stream()
-        .filter(
-            pod ->
-                ClusterKeys.IMAGE.text(pod).isEmpty()
-                    && templateHash(cluster, pod).equals(template))
-        .forEach(
-            pod ->
-                writes.annotate(
-                    pod, Map.of(ClusterKeys.IMAGE.name(), MemberPod.image(cluster, defaults()))));
+        .filter(pod ->
+            ClusterKeys.IMAGE.text(pod).isEmpty() && templateHash(cluster, pod).equals(template))
+        .forEach(pod ->
+            writes.annotate(
+                pod, Map.of(ClusterKeys.IMAGE.name(), MemberPod.image(cluster, defaults()))));
   }
 
   /**

@@ -45,11 +45,10 @@ public record StagedImageRollout(
         clusters,
         pods.stream()
             .collect(
-                Collectors.groupingBy(
-                    pod ->
-                        pod.getMetadata().getNamespace()
-                            + "/"
-                            + pod.getMetadata().getLabels().get(ClusterKeys.CLUSTER.name()))),
+                Collectors.groupingBy(pod ->
+                    pod.getMetadata().getNamespace()
+                        + "/"
+                        + pod.getMetadata().getLabels().get(ClusterKeys.CLUSTER.name()))),
         now);
   }
 
@@ -71,18 +70,16 @@ public record StagedImageRollout(
     }
     return KubernetesRevisions.stored(cluster, members)
         .map(record -> record.served().image())
-        .or(
-            () ->
-                pods.stream()
-                    .filter(Surroundings::ready)
-                    .map(StagedImageRollout::image)
-                    .filter(image -> image.contains(":"))
-                    .findFirst())
+        .or(() ->
+            pods.stream()
+                .filter(Surroundings::ready)
+                .map(StagedImageRollout::image)
+                .filter(image -> image.contains(":"))
+                .findFirst())
         .or(() -> UnrecordedRevision.lastImage(members))
-        .filter(
-            image ->
-                !MemberPod.image(cluster, configured.withImage(image))
-                    .equals(MemberPod.image(cluster, configured)));
+        .filter(image ->
+            !MemberPod.image(cluster, configured.withImage(image))
+                .equals(MemberPod.image(cluster, configured)));
   }
 
   /**
@@ -98,10 +95,9 @@ public record StagedImageRollout(
             .equals(TemplateHash.of(cluster, configured));
     boolean unavailable =
         own.stream()
-            .anyMatch(
-                pod ->
-                    Defaults.repository(image(pod)).equals(Defaults.repository(previous))
-                        && Surroundings.imageFault(pod));
+            .anyMatch(pod ->
+                Defaults.repository(image(pod)).equals(Defaults.repository(previous))
+                    && Surroundings.imageFault(pod));
     String waitReason = begun || unavailable ? "" : waitReason(cluster);
     return waitReason.isEmpty()
         ? new Choice(configured, "")
@@ -135,15 +131,13 @@ public record StagedImageRollout(
     }
     return others.stream()
         .filter(other -> MemberPod.image(other, configured).equals(image))
-        .filter(
-            other ->
-                isRolling(other)
-                    || before.test(other)
-                    || podsOf(other).stream().anyMatch(pod -> image(pod).equals(image)))
+        .filter(other ->
+            isRolling(other)
+                || before.test(other)
+                || podsOf(other).stream().anyMatch(pod -> image(pod).equals(image)))
         .findFirst()
-        .map(
-            other ->
-                name(other) + " is the first to run " + image + ", and does not serve with it yet")
+        .map(other ->
+            name(other) + " is the first to run " + image + ", and does not serve with it yet")
         .orElse("");
   }
 

@@ -92,10 +92,9 @@ record UnrecordedRevision(
     OPTION
         .matcher(configFile.apply(pod.getMetadata().getName()))
         .results()
-        .forEach(
-            option ->
-                config.put(
-                    option.group(1), option.group(2).replaceAll("^'|'$", "").replace("''", "'")));
+        .forEach(option ->
+            config.put(
+                option.group(1), option.group(2).replaceAll("^'|'$", "").replace("''", "'")));
     return revision(spec, image);
   }
 

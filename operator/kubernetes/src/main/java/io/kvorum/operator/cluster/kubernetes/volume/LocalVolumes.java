@@ -89,10 +89,8 @@ public final class LocalVolumes {
             : affinity.getRequired().getNodeSelectorTerms();
     return volume.getSpec().getHostPath() == null
         && terms.stream()
-            .flatMap(
-                term ->
-                    Stream.concat(
-                        term.getMatchExpressions().stream(), term.getMatchFields().stream()))
+            .flatMap(term ->
+                Stream.concat(term.getMatchExpressions().stream(), term.getMatchFields().stream()))
             .noneMatch(requirement -> NODE_KEY.matcher(requirement.getKey()).matches());
   }
 
@@ -101,11 +99,9 @@ public final class LocalVolumes {
     return !terms.isEmpty()
         && !nodes.isEmpty()
         && terms.stream()
-            .allMatch(
-                term ->
-                    Stream.concat(
-                            term.getMatchExpressions().stream(), term.getMatchFields().stream())
-                        .anyMatch(requirement -> namesOnlyMissingNodes(requirement, nodes)));
+            .allMatch(term ->
+                Stream.concat(term.getMatchExpressions().stream(), term.getMatchFields().stream())
+                    .anyMatch(requirement -> namesOnlyMissingNodes(requirement, nodes)));
   }
 
   private static boolean namesOnlyMissingNodes(
@@ -113,11 +109,10 @@ public final class LocalVolumes {
     return "In".equals(requirement.getOperator())
         && NODE_KEY.matcher(requirement.getKey()).matches()
         && nodes.stream()
-            .flatMap(
-                node ->
-                    Stream.of(
-                        node.getMetadata().getName(),
-                        node.getMetadata().getLabels().getOrDefault(requirement.getKey(), "")))
+            .flatMap(node ->
+                Stream.of(
+                    node.getMetadata().getName(),
+                    node.getMetadata().getLabels().getOrDefault(requirement.getKey(), "")))
             .noneMatch(requirement.getValues()::contains);
   }
 }

@@ -68,11 +68,10 @@ public final class StorageClasses {
     boolean needed =
         members.stream()
             .flatMap(member -> claimOf(member, claims))
-            .anyMatch(
-                claim ->
-                    differs(cluster, claim)
-                        || claim.getStatus() == null
-                        || "Pending".equals(claim.getStatus().getPhase()));
+            .anyMatch(claim ->
+                differs(cluster, claim)
+                    || claim.getStatus() == null
+                    || "Pending".equals(claim.getStatus().getPhase()));
     return needed && isMissing(client, StorageClass.class, wanted);
   }
 

@@ -32,10 +32,9 @@ public final class DrainDeadlock {
     boolean blocked =
         replicas.stream().anyMatch(DrainDeadlock::unschedulable)
             && replicas.stream()
-                .anyMatch(
-                    pod ->
-                        pod.getMetadata().getName().equals(ownName)
-                            && cordoned.test(pod.getSpec().getNodeName()));
+                .anyMatch(pod ->
+                    pod.getMetadata().getName().equals(ownName)
+                        && cordoned.test(pod.getSpec().getNodeName()));
     since = blocked ? Optional.of(since.orElse(now)) : Optional.empty();
     return since.filter(begin -> !now.isBefore(begin.plus(PATIENCE))).isPresent();
   }
@@ -43,9 +42,7 @@ public final class DrainDeadlock {
   private static boolean unschedulable(Pod pod) {
     return pod.getStatus() != null
         && pod.getStatus().getConditions().stream()
-            .anyMatch(
-                one ->
-                    one.getType().equals("PodScheduled")
-                        && "Unschedulable".equals(one.getReason()));
+            .anyMatch(one ->
+                one.getType().equals("PodScheduled") && "Unschedulable".equals(one.getReason()));
   }
 }

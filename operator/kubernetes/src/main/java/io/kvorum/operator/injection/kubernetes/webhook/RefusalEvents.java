@@ -35,10 +35,9 @@ public final class RefusalEvents {
       PlannedEvent event = new PlannedEvent(EventReason.INJECTION_REFUSED, "", refusal.getKey());
       facts
           .cluster(asked.cluster())
-          .filter(
-              cluster ->
-                  owner.equals(asked.namespace())
-                      || cluster.getSpec().injection().admits(owner, asked.namespace()))
+          .filter(cluster ->
+              owner.equals(asked.namespace())
+                  || cluster.getSpec().injection().admits(owner, asked.namespace()))
           .ifPresent(cluster -> events.accept(event, cluster));
     }
   }

@@ -94,14 +94,13 @@ class StagedImageRolloutTest {
     List<Pod> own = pods.containsKey(name) ? List.of(pods.get(name)) : List.of();
     return StagedImageRollout.previousImage(
             installation, clusters.get(name), List.of(members.get(name)), own)
-        .map(
-            kept ->
-                StagedImageRollout.of(
-                        installation,
-                        List.copyOf(clusters.values()),
-                        List.copyOf(pods.values()),
-                        Instant.EPOCH)
-                    .choose(clusters.get(name), kept, own))
+        .map(kept ->
+            StagedImageRollout.of(
+                    installation,
+                    List.copyOf(clusters.values()),
+                    List.copyOf(pods.values()),
+                    Instant.EPOCH)
+                .choose(clusters.get(name), kept, own))
         .orElseGet(() -> new StagedImageRollout.Choice(installation, ""));
   }
 

@@ -78,11 +78,10 @@ class StorageClassesTest {
                 .getSpec()
                 .getTopologySpreadConstraints())
         .hasSize(2)
-        .allSatisfy(
-            constraint ->
-                assertThat(constraint.getLabelSelector().getMatchExpressions())
-                    .containsExactly(
-                        new LabelSelectorRequirement(
-                            ClusterKeys.MEMBER.name(), "NotIn", List.of("kv-4"))));
+        .allSatisfy(constraint ->
+            assertThat(constraint.getLabelSelector().getMatchExpressions())
+                .containsExactly(
+                    new LabelSelectorRequirement(
+                        ClusterKeys.MEMBER.name(), "NotIn", List.of("kv-4"))));
   }
 }

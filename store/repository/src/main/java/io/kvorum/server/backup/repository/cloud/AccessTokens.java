@@ -66,11 +66,10 @@ final class AccessTokens implements RestClient.Signer {
     }
     // The JDK would quote a token that is not a valid header.
     token =
-        response.json(
-            json ->
-                Optional.of(json.get("access_token").getAsString())
-                    .filter(TOKEN.asMatchPredicate())
-                    .orElseThrow());
+        response.json(json ->
+            Optional.of(json.get("access_token").getAsString())
+                .filter(TOKEN.asMatchPredicate())
+                .orElseThrow());
     renewAt =
         response
             .json(json -> asked.plusSeconds(json.get("expires_in").getAsLong()))

@@ -88,12 +88,11 @@ final class AzureStore implements Bucket {
     }
     return Optional.of(
         require(response)
-            .parse(
-                () ->
-                    new StoredObject(
-                        name,
-                        Long.parseLong(response.header("Content-Length")),
-                        time(response.header("Last-Modified")))));
+            .parse(() ->
+                new StoredObject(
+                    name,
+                    Long.parseLong(response.header("Content-Length")),
+                    time(response.header("Last-Modified")))));
   }
 
   @Override
@@ -108,11 +107,10 @@ final class AzureStore implements Bucket {
 
   private InputStream download(String name, String version) throws IOException {
     RestRequest request = blob("GET", name).parameter("versionid", version);
-    return new RangeDownload(
-        range -> {
-          RestResponse response = send("read", name, request.header("x-ms-range", range));
-          return response.status() == RangeDownload.NOT_SATISFIABLE ? response : require(response);
-        });
+    return new RangeDownload(range -> {
+      RestResponse response = send("read", name, request.header("x-ms-range", range));
+      return response.status() == RangeDownload.NOT_SATISFIABLE ? response : require(response);
+    });
   }
 
   @Override

@@ -127,14 +127,13 @@ final class GcsStore implements Bucket {
   private InputStream download(String name, String generation) throws IOException {
     RestRequest request =
         object("GET", name).parameter("alt", "media").parameter("generation", generation);
-    return new RangeDownload(
-        range -> {
-          RestResponse response = send("read", name, request.header("Range", range));
-          if (isMissing(response)) {
-            throw new BackupException(Reason.NOT_FOUND, response.describe("no such object"));
-          }
-          return response.status() == RangeDownload.NOT_SATISFIABLE ? response : require(response);
-        });
+    return new RangeDownload(range -> {
+      RestResponse response = send("read", name, request.header("Range", range));
+      if (isMissing(response)) {
+        throw new BackupException(Reason.NOT_FOUND, response.describe("no such object"));
+      }
+      return response.status() == RangeDownload.NOT_SATISFIABLE ? response : require(response);
+    });
   }
 
   @Override
@@ -159,10 +158,9 @@ final class GcsStore implements Bucket {
     RestResponse started = require(send("write", name, start));
     // Only the query is used, because the session's host may bypass a private endpoint.
     RestRequest request =
-        started.parse(
-            () ->
-                new RestRequest("PUT", url)
-                    .query(URI.create(started.header("Location")).getRawQuery()));
+        started.parse(() ->
+            new RestRequest("PUT", url)
+                .query(URI.create(started.header("Location")).getRawQuery()));
     MessageDigest md5 = UploadParts.md5();
     try (UploadParts parts = new UploadParts(content, UploadParts.PART_BYTES, uri(name))) {
       long offset = 0;
@@ -240,17 +238,16 @@ final class GcsStore implements Bucket {
       List<ObjectVersion> items = new ArrayList<>();
       String next =
           require(send("list", name, request))
-              .json(
-                  json -> {
-                    if (!PAGE_FIELDS.containsAll(json.keySet())) {
-                      throw new IllegalArgumentException("not a list of objects");
-                    }
-                    if (json.has("items")) {
-                      json.getAsJsonArray("items")
-                          .forEach(item -> items.add(version(item.getAsJsonObject())));
-                    }
-                    return text(json, "nextPageToken").orElse("");
-                  });
+              .json(json -> {
+                if (!PAGE_FIELDS.containsAll(json.keySet())) {
+                  throw new IllegalArgumentException("not a list of objects");
+                }
+                if (json.has("items")) {
+                  json.getAsJsonArray("items")
+                      .forEach(item -> items.add(version(item.getAsJsonObject())));
+                }
+                return text(json, "nextPageToken").orElse("");
+              });
       for (ObjectVersion item : items) {
         found.add(limit.add(item));
       }
@@ -274,14 +271,13 @@ final class GcsStore implements Bucket {
   public Optional<ObjectLock> lock(String name) throws IOException {
     RestResponse response = require(send("read the lock", name, object("GET", name)));
     Optional<Instant> until =
-        response.json(
-            json ->
-                Stream.of(
-                        text(json, "retentionExpirationTime"),
-                        text(json, "retention", "retainUntilTime"))
-                    .flatMap(Optional::stream)
-                    .map(Instant::parse)
-                    .max(Comparator.naturalOrder()));
+        response.json(json ->
+            Stream.of(
+                    text(json, "retentionExpirationTime"),
+                    text(json, "retention", "retainUntilTime"))
+                .flatMap(Optional::stream)
+                .map(Instant::parse)
+                .max(Comparator.naturalOrder()));
     if (until.isEmpty()) {
       return Optional.empty();
     }

@@ -27,14 +27,13 @@ final class GoogleCredentialsFile implements RestClient.Signer {
     this.sleeper = sleeper;
     this.file = Path.of(file);
     // Plain HTTP leads to a metadata server, where a proxy would get the token of its own machine.
-    transport.setConnectionFactory(
-        url -> {
-          Proxies proxies =
-              new Proxies(url.getProtocol().equals("http") ? Map.of() : options.environment());
-          URI target = URI.create(url.toString());
-          port = proxies.nextPort(target);
-          return proxies.open(target);
-        });
+    transport.setConnectionFactory(url -> {
+      Proxies proxies =
+          new Proxies(url.getProtocol().equals("http") ? Map.of() : options.environment());
+      URI target = URI.create(url.toString());
+      port = proxies.nextPort(target);
+      return proxies.open(target);
+    });
     transport.setSslSocketFactory(
         StorageTrust.context(StorageTrust.forTokenServices(options)).getSocketFactory());
   }

@@ -63,11 +63,9 @@ final class Proxies extends ProxySelector {
   public List<Proxy> select(URI target) {
     return List.of(
         proxyFor(target)
-            .map(
-                url ->
-                    new Proxy(
-                        Proxy.Type.HTTP,
-                        InetSocketAddress.createUnresolved(url.getHost(), port(url))))
+            .map(url ->
+                new Proxy(
+                    Proxy.Type.HTTP, InetSocketAddress.createUnresolved(url.getHost(), port(url))))
             .orElse(Proxy.NO_PROXY));
   }
 
@@ -170,9 +168,8 @@ final class Proxies extends ProxySelector {
 
   private static Optional<String> login(URL proxy) {
     return Optional.ofNullable(proxy.getUserInfo())
-        .map(
-            raw ->
-                URLDecoder.decode(raw.replace("+", "%2B"), UTF_8) + (raw.contains(":") ? "" : ":"));
+        .map(raw ->
+            URLDecoder.decode(raw.replace("+", "%2B"), UTF_8) + (raw.contains(":") ? "" : ":"));
   }
 
   private static int port(URL url) {

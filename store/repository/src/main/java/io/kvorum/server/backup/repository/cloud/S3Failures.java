@@ -85,13 +85,12 @@ final class S3Failures {
             .flatMap(response -> response.firstMatchingHeader("x-amz-bucket-region"))
             .filter(name -> REGION.matcher(name).matches() && !name.equals(region));
     return right
-        .map(
-            name ->
-                "; the bucket is in region "
-                    + name
-                    + ", not "
-                    + region
-                    + "; set --s3-region or AWS_REGION")
+        .map(name ->
+            "; the bucket is in region "
+                + name
+                + ", not "
+                + region
+                + "; set --s3-region or AWS_REGION")
         .orElse("");
   }
 }

@@ -47,17 +47,15 @@ final class S3GoogleGenerations implements ExecutionInterceptor {
   public SdkHttpRequest modifyHttpRequest(
       Context.ModifyHttpRequest context, ExecutionAttributes attributes) {
     SdkHttpRequest.Builder request = context.httpRequest().toBuilder();
-    PARAMETERS.forEach(
-        (s3, google) ->
-            context
-                .httpRequest()
-                .firstMatchingRawQueryParameter(s3)
-                .filter(value -> value.startsWith(PREFIX))
-                .ifPresent(
-                    value ->
-                        request
-                            .removeQueryParameter(s3)
-                            .putRawQueryParameter(google, value.substring(PREFIX.length()))));
+    PARAMETERS.forEach((s3, google) ->
+        context
+            .httpRequest()
+            .firstMatchingRawQueryParameter(s3)
+            .filter(value -> value.startsWith(PREFIX))
+            .ifPresent(value ->
+                request
+                    .removeQueryParameter(s3)
+                    .putRawQueryParameter(google, value.substring(PREFIX.length()))));
     return request.build();
   }
 

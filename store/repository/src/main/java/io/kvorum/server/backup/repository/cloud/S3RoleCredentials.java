@@ -115,12 +115,11 @@ record S3RoleCredentials(String source, AwsCredentialsProvider provider)
             // The web identity token authenticates the request.
             .credentialsProvider(AnonymousCredentialsProvider.create())
             .region(Region.of(region))
-            .overrideConfiguration(
-                configuration ->
-                    configuration
-                        .defaultProfileFile(S3Clients.noProfiles())
-                        .defaultProfileName("default")
-                        .addExecutionInterceptor(new S3ResponseLimit()));
+            .overrideConfiguration(configuration ->
+                configuration
+                    .defaultProfileFile(S3Clients.noProfiles())
+                    .defaultProfileName("default")
+                    .addExecutionInterceptor(new S3ResponseLimit()));
     endpoint.ifPresent(url -> S3Endpoint.override(client, url));
     String session = get(environment, "AWS_ROLE_SESSION_NAME");
     return StsWebIdentityTokenFileCredentialsProvider.builder()
