@@ -46,6 +46,9 @@ public final class Recorder {
           "com.amazon.corretto.",
           "net.openhft.compiler.");
 
+  /** Quarkus generates these classes, and the executable initializes them at build time. */
+  private static final String BEAN_SUFFIX = "_Bean";
+
   /** This class looks up each method of a handler, but calls none of them. */
   private static final String READS_ANNOTATIONS = "io.netty.channel.ChannelHandlerMask";
 
@@ -77,6 +80,7 @@ public final class Recorder {
       // native-image handles the JDK's own reflection.
       if (!caller.getModule().isNamed()
           && !Proxy.isProxyClass(caller)
+          && !caller.getName().endsWith(BEAN_SUFFIX)
           && !isIn(PROVIDED_FOR, caller)) {
         if (self instanceof Class<?> asked && method.startsWith("get")) {
           write(AccessNames.type(asked), caller);
