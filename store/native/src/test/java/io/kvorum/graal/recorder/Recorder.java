@@ -46,6 +46,9 @@ public final class Recorder {
           "com.amazon.corretto.",
           "net.openhft.compiler.");
 
+  /** Quarkus generates these classes, and the executable initializes them at build time. */
+  private static final String BEAN_SUFFIX = "_Bean";
+
   /** This class looks up each method of a handler, but calls none of them. */
   private static final String READS_ANNOTATIONS = "io.netty.channel.ChannelHandlerMask";
 
@@ -77,6 +80,7 @@ public final class Recorder {
       // native-image handles the JDK's own reflection.
       if (!caller.getModule().isNamed()
           && !Proxy.isProxyClass(caller)
+          && !caller.getName().endsWith(BEAN_SUFFIX)
           && !isIn(PROVIDED_FOR, caller)) {
         if (self instanceof Class<?> asked && method.startsWith("get")) {
           write(AccessNames.type(asked), caller);
@@ -104,13 +108,12 @@ public final class Recorder {
 
   private static Class<?> caller() {
     return StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
-        .walk(
-            frames ->
-                frames
-                    .<Class<?>>map(StackWalker.StackFrame::getDeclaringClass)
-                    .filter(type -> !isIn(GO_BETWEENS, type))
-                    .findFirst()
-                    .orElse(Object.class));
+        .walk(frames ->
+            frames
+                .<Class<?>>map(StackWalker.StackFrame::getDeclaringClass)
+                .filter(type -> !isIn(GO_BETWEENS, type))
+                .findFirst()
+                .orElse(Object.class));
   }
 
   private static boolean isIn(List<String> prefixes, Class<?> type) {
