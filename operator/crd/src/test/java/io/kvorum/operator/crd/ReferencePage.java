@@ -119,7 +119,7 @@ final class ReferencePage {
         fields.add(new Field(name, type, field.getDescription(), list, children));
       }
     }
-    return fields;
+    return List.copyOf(fields);
   }
 
   /** Returns what follows a field's name, without the types that the legend implies. */

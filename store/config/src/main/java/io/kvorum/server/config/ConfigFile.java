@@ -5,6 +5,7 @@ import io.kvorum.server.config.FileSection.Entry;
 import io.kvorum.server.config.Parsed.Notice;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -283,7 +284,7 @@ final class ConfigFile {
                 + " characters");
       }
     }
-    return items;
+    return Collections.unmodifiableList(items);
   }
 
   private static String joined(String name, Node content) throws ConfigException {

@@ -4,6 +4,7 @@ import io.kvorum.server.config.Parsed.Notice;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -95,7 +96,7 @@ final class FormerReading {
         texts.put(key, text(value));
       }
     });
-    return texts;
+    return Collections.unmodifiableMap(texts);
   }
 
   private static String text(Object value) {

@@ -2,6 +2,7 @@ package io.kvorum.server.lease;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.TreeSet;
@@ -74,7 +75,7 @@ final class KeySets {
   static List<byte[]> toList(Object keys) {
     if (keys instanceof Tree(TreeSet<byte[]> set)) {
       synchronized (set) {
-        return new ArrayList<>(set);
+        return Collections.unmodifiableList(new ArrayList<>(set));
       }
     }
     return List.of(toArray(keys));

@@ -58,7 +58,8 @@ final class StoredLeaf extends Node {
   long heapBytes() {
     synchronized (slots.lock(lock)) {
       int length = prefixBytes + entryBytes;
-      long bytes = OVERHEAD_BYTES + (length > Slots.PAGE_BYTES ? length : Slots.slotBytes(length));
+      long slotBytes = length > Slots.PAGE_BYTES ? length : Slots.slotBytes(length);
+      long bytes = OVERHEAD_BYTES + slotBytes;
       for (int i = 0; spill != null && i < size; i++) {
         bytes += spill[i] == null ? 0 : spill[i].heapBytes();
       }
@@ -88,6 +89,7 @@ final class StoredLeaf extends Node {
   }
 
   /** Applies an edit of what {@link #peek} has returned. It may only add newer revisions. */
+  @SuppressWarnings("ReferenceEquality") // An edit that keeps the prefix keeps its array.
   void apply(Leaf present, Leaf.Edit edit) {
     synchronized (slots.lock(lock)) {
       if (edit.prefix() != present.prefix() || !fits(prefixBytes + entryBytes + edit.growth())) {
@@ -128,6 +130,7 @@ final class StoredLeaf extends Node {
     describe(content.size(), content.spill(), content.sums());
   }
 
+  @SuppressWarnings("ReferenceEquality") // The array of this leaf needs no copy.
   private void describe(int newSize, History[] spilled, Leaf.Sums sums) {
     if (spilled != null && spill != null && newSize == size) {
       // A new array would be garbage in the old generation after the next write.

@@ -285,7 +285,7 @@ final class SnapshotReception implements IncomingSnapshot {
     List<Segment> chain = new ArrayList<>(own.segments());
     chain.addAll(written);
     chain.addAll(newer);
-    return chain;
+    return List.copyOf(chain);
   }
 
   private static boolean isWhole(Segment segment, String content) {

@@ -94,7 +94,7 @@ class IndexHeapTest {
       key[keyBytes - 2 * Leaf.MAX_BYTES] = (byte) i;
       keys.add(key);
     }
-    assertThat(allocatedByWriting(keys) / keys.size()).isLessThan(12 * keyBytes);
+    assertThat(allocatedByWriting(keys) / keys.size()).isLessThan(12L * keyBytes);
     assertThat(TreeInvariants.check(index.current())).isEqualTo(keys.size());
   }
 

@@ -65,7 +65,7 @@ final class Exclusion {
       for (long at = index; at >= lowest; at--) {
         newestFirst.addAll(log.entries(at, at + 1, 1));
         if (newestFirst.getLast().data().length > 0) {
-          return newestFirst;
+          return List.copyOf(newestFirst);
         }
       }
     } catch (LogView.DamagedException damaged) {

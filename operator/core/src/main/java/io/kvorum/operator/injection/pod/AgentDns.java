@@ -67,7 +67,7 @@ record AgentDns(SortedSet<Integer> ports, Optional<PodResolver> resolver, Durati
     if (keepExpired.isPositive()) {
       arguments.add("--dns-keep-expired=" + keepExpired.toSeconds() + "s");
     }
-    return arguments;
+    return List.copyOf(arguments);
   }
 
   List<Operation> patch(PodSpec spec) {

@@ -58,6 +58,6 @@ final class RegistrationArguments {
           }
         });
     arguments.addAll(probes.get());
-    return arguments;
+    return List.copyOf(arguments);
   }
 }

@@ -78,6 +78,6 @@ public final class StandbyCredentials {
           "this cluster does not use the source's CA, so clients need ca.crt and their client"
               + " certificates from this site's Secrets");
     }
-    return differences;
+    return List.copyOf(differences);
   }
 }

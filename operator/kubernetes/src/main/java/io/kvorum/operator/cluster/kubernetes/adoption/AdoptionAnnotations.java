@@ -16,6 +16,7 @@ import io.kvorum.operator.crd.KvorumMember;
 import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.shared.objects.Digest;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -60,7 +61,7 @@ public final class AdoptionAnnotations {
     }
     Map<String, String> annotations = new HashMap<>(ofCluster(cluster));
     annotations.put(ClusterKeys.PEER_URL.name(), member.getSpec().peerURL());
-    return annotations;
+    return Collections.unmodifiableMap(annotations);
   }
 
   public static Inventory inventory(
