@@ -89,7 +89,7 @@ final class StoredLeaf extends Node {
   }
 
   /** Applies an edit of what {@link #peek} has returned. It may only add newer revisions. */
-  @SuppressWarnings("ReferenceEquality") // An edit that keeps the prefix keeps its array.
+  @SuppressWarnings("ReferenceEquality") // The same array means the same prefix.
   void apply(Leaf present, Leaf.Edit edit) {
     synchronized (slots.lock(lock)) {
       if (edit.prefix() != present.prefix() || !fits(prefixBytes + entryBytes + edit.growth())) {
@@ -130,7 +130,7 @@ final class StoredLeaf extends Node {
     describe(content.size(), content.spill(), content.sums());
   }
 
-  @SuppressWarnings("ReferenceEquality") // The array of this leaf needs no copy.
+  @SuppressWarnings("ReferenceEquality") // Only another array, or null, replaces this leaf's.
   private void describe(int newSize, History[] spilled, Leaf.Sums sums) {
     if (spilled != null && spill != null && newSize == size) {
       // A new array would be garbage in the old generation after the next write.
