@@ -172,8 +172,11 @@ def spring_https(setup: Setup, processes: Processes) -> None:
 
 def incompatible_grpc(setup: Setup, processes: Processes) -> None:
     project = copy_example("spring", processes)
-    add_dependency_block(project / "pom.xml", with_bom=False)
-    setup.build(project, "package", {})
+    pom = project / "pom.xml"
+    add_dependency_block(pom, with_bom=False)
+    # This jetcd brings a gRPC that is too old for the library's transport. The BOM of Spring Boot 4.2 would align the two.
+    pom.write_text(re.sub(r"(jetcd-core</artifactId>\s*<version>)[^<]*", r"\g<1>0.8.5", pom.read_text()))
+    setup.build(project, "package", {"spring-boot": "3.5.7", "spring-cloud": "2025.0.0"})
     child = processes.start("mixed", setup.java(f"-Dserver.port={processes.port()}", "-jar", project / "target/spring-example-1.jar"), setup.logins.password)
     assert child.process.wait(WAIT_SECONDS) != 0
     assert re.search(r"IllegalStateException: .*grpc-core=1\.\d+.*grpc-netty-shaded=1\.\d+.*grpc-bom", child.log.read_text()), "the error names no versions"

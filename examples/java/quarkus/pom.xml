@@ -7,7 +7,8 @@
   <properties>
     <kvorum.version>0.8.0</kvorum.version>
     <kvorum.repository>file:///opt/kvorum/maven</kvorum.repository>
-    <quarkus.version>3.40.2.1</quarkus.version>
+    <!-- The REST client or Stork of the later LTS lines does not resolve. -->
+    <quarkus.version>3.27.1</quarkus.version>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
