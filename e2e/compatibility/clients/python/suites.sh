@@ -5,11 +5,11 @@
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 program=$(realpath "$1") etcdctl=$(realpath "$2")
-work=${WORK:-}
+work=${SUITES_WORK:-}
 if [ -z "$work" ]; then
 	"$here/../../../cluster" build # while there is a network
-	export WORK=$(mktemp -d)
-	cd "$WORK"
+	export SUITES_WORK=$(mktemp -d)
+	cd "$SUITES_WORK"
 	python3 -m venv venv
 	venv/bin/pip -q install -r "$here/suites.txt"
 	for package in etcd3 etcd3gw; do
@@ -23,7 +23,7 @@ if [ -z "$work" ]; then
 	else
 		"$here/suites.sh" "$program" "$etcdctl" || rc=$?
 	fi
-	[ $rc = 0 ] && rm -rf "$WORK" || echo "logs are in $WORK"
+	[ $rc = 0 ] && rm -rf "$SUITES_WORK" || echo "logs are in $SUITES_WORK"
 	exit $rc
 fi
 
