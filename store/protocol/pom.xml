@@ -53,6 +53,8 @@
         </executions>
         <configuration>
           <protoc>${protoc.version}</protoc>
+          <!-- A tree that has built 0.7.0 has other copies of these classes in the default directory. -->
+          <outputDirectory>${project.build.directory}/generated-sources/protoc</outputDirectory>
           <plugins>
             <plugin kind="binary-maven">
               <groupId>io.grpc</groupId>
