@@ -568,15 +568,14 @@ class ConsoleServerTest {
         ServerServiceDefinition.builder(TimesGrpc.SERVICE_NAME)
             .addMethod(
                 TimesGrpc.getTimesOfMethod(),
-                ServerCalls.asyncUnaryCall(
-                    (request, answer) -> {
-                      var known = TimesOfResponse.newBuilder();
-                      for (long revision : request.getRevisionsList()) {
-                        known.addTimesMillis(millis.getOrDefault(revision, 0L));
-                      }
-                      answer.onNext(known.build());
-                      answer.onCompleted();
-                    }));
+                ServerCalls.asyncUnaryCall((request, answer) -> {
+                  var known = TimesOfResponse.newBuilder();
+                  for (long revision : request.getRevisionsList()) {
+                    known.addTimesMillis(millis.getOrDefault(revision, 0L));
+                  }
+                  answer.onNext(known.build());
+                  answer.onCompleted();
+                }));
     return List.of(keys.with("a", ByteString.EMPTY).bindService(), times.build());
   }
 
@@ -586,7 +585,8 @@ class ConsoleServerTest {
     try (FakeKeys keys = new FakeKeys();
         FakeMember first = new FakeMember(false, withTimes(keys, Map.of()));
         FakeMember second = new FakeMember(false, withTimes(keys, Map.of(9L, 60_000L)))) {
-      source.members = List.of(first.endpoint(), new Endpoint("kv-1", second.endpoint().clientUrl()));
+      source.members =
+          List.of(first.endpoint(), new Endpoint("kv-1", second.endpoint().clientUrl()));
       serve(false, false);
 
       JsonNode history = found("clusters/shop/kv/history?limit=1&key=YQ", "ann-token");

@@ -99,7 +99,8 @@ final class ReferencePage {
         description += " It has the fields of " + earlier + ".";
       }
       if (internal) {
-        items.append("- `%s`%s: %s\n%s".formatted(path, field.type(), description, below.indent(2)));
+        items.append(
+            "- `%s`%s: %s\n%s".formatted(path, field.type(), description, below.indent(2)));
       } else {
         // With the kind and the part in its heading, a field's anchor depends on no other field.
         String level = prefix.isEmpty() ? "####" : "#####";
