@@ -55,7 +55,7 @@ export function reports() {
     access: () => ({ login: false, edit: false, disarm: false }),
     graphs,
     diagnosis: () => [{ finding: `The client ${HTML} causes 90% of the load.`, advice: 'See its requests with kvorum top.' }],
-    deleted: () => ({ items: [{ key: text(HTML), revision: '7' }], more: true, compacted: false }),
+    deleted: () => ({ items: [{ key: text(HTML), revision: '7' }], more: true, compacted: false, times: { 7: '2026-12-24T12:00:07Z' } }),
     usage,
     load,
     quotas: () => ({ items: [{ prefix: text('/registry/events/'), maxBytes: 8 * MIB, maxKeys: 0, size: size(9000, 8 * MIB) }] }),
