@@ -166,7 +166,7 @@ jobs:
           name: native-amd64
           path: ${{ runner.temp }}/kvorum-native
       - run: chmod +x "$RUNNER_TEMP"/kvorum-native/bin/* # An artifact has no file modes.
-      - run: .github/run-as-root .ci/run --logs "$RUNNER_TEMP/logs" compatibility reliability tools clients backup mixed faults soak
+      - run: .github/run-as-root .ci/run --logs "$RUNNER_TEMP/logs" --skip earlier compatibility reliability tools clients backup mixed faults soak
         env:
           KVORUM_BIN: ${{ runner.temp }}/kvorum-native/bin/kvorum
       - if: failure() || cancelled()

@@ -3,7 +3,7 @@ package earlier
 // A difference is a change of behaviour that old tests notice. Remove it when its release is no longer tested.
 type difference struct {
 	scope
-	// A deliberate change quotes a checklist of docs/upgrade.md, and the correction of a wrong result quotes CHANGELOG.md.
+	// A deliberate change quotes an upgrade checklist, and the correction of a wrong result quotes CHANGELOG.md.
 	// Write links as their text.
 	checklist, correction string
 	// tests are those that fail because of it, as CLASS.METHOD.
@@ -22,8 +22,14 @@ func differences() []difference {
 			edits:     []edit{{"ClientCommandsTest.java", `"alarm disarm"`, `"disarm NOSPACE --target="`}},
 		},
 		{
+			scope:     scope{"0.6.0", agentTests},
+			checklist: "Any other change of it takes up to a second",
+			tests:     []string{"WrittenSettingsTest.aCommentInAnotherEncodingKeepsNoRemovedTokenValid"},
+			edits:     []edit{{"WrittenSettingsTest.java", `tokens.look();`, `tokens.look(); tokens.look();`}},
+		},
+		{
 			scope:     scope{"0.7.0", serverTests},
-			checklist: "`del --dry-run` succeeds with a warning",
+			checklist: "`kvorum del --dry-run` succeeds with a warning",
 			tests:     []string{"UndoCommandTest.permissionForThePrefixSufficesAndTheSourceGetsNoCredentials"},
 			edits: []edit{{"UndoCommandTest.java",
 				`other --dry-run").error(1)).contains("permission denied")`,
@@ -31,7 +37,7 @@ func differences() []difference {
 		},
 		{
 			scope:     scope{"0.7.0", serverTests},
-			checklist: "`del` is atomic again for copies of Kubernetes objects",
+			checklist: "`kvorum del` is atomic again for copies of Kubernetes objects",
 			tests:     []string{"UndoKubernetesTest.anInterruptedDelStillPrintsTheValuesThatItHasDeleted"},
 			edits: []edit{
 				{kubernetes, `"/k/a", WIDGET`, `"/k/a/w", WIDGET`},
@@ -59,7 +65,6 @@ func differences() []difference {
 			checklist: "require a restart of kube-controller-manager",
 			tests: []string{
 				"UndoKubernetesTest.aContinuedRunChecksAgainWhatIsSafeAndKeepsWhatItLeavesOut",
-				"UndoKubernetesTest.aContinuedRunWritesNothingIntoANamespaceThatWasDeletedAgain",
 				"UndoKubernetesTest.aNamespaceComesBackInOrderAfterACompactionAndAnInterruption",
 				"UndoKubernetesTest.aRetypedCommandFindsItsPlanAfterTheDeletionIsCompacted",
 				"UndoKubernetesTest.aRunIsIncompleteIfAnotherDeletionOfItsNamespaceHasBegun",

@@ -8,7 +8,8 @@ import (
 )
 
 func TestEveryDifferenceIsDocumented(t *testing.T) {
-	upgrade, changelog := read(t, root, "docs/upgrade.md"), read(t, root, "CHANGELOG.md")
+	upgrade := read(t, root, "docs/upgrade.md") + read(t, root, "docs/upgrade-older.md")
+	changelog := read(t, root, "CHANGELOG.md")
 	for _, d := range differences() {
 		if (d.checklist == "") == (d.correction == "") || len(d.tests) == 0 {
 			t.Errorf("the difference of %q needs tests, and either a checklist or a correction", d.tests)
@@ -16,7 +17,7 @@ func TestEveryDifferenceIsDocumented(t *testing.T) {
 		}
 		for version := range strings.FieldsSeq(d.versions) {
 			if !strings.Contains(checklistsSince(upgrade, version), d.checklist) {
-				t.Errorf("no checklist in docs/upgrade.md tells users of %s: %s", version, d.checklist)
+				t.Errorf("no upgrade checklist tells users of %s: %s", version, d.checklist)
 			}
 			if !strings.Contains(changesSince(changelog, version), d.correction) {
 				t.Errorf("no release after %s in CHANGELOG.md says: %s", version, d.correction)

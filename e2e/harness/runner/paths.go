@@ -83,7 +83,7 @@ func furtherRows() []row {
 		// The parts of the product.
 		{"discovery/ integrations/ operator/deprecated-api/ crds/ release/maven.sh checks/api.sh", "api-of-libraries"},
 		{"operator/console/", "console"},
-		{"docs/upgrade.md CHANGELOG.md", "earlier-differences"},
+		{"docs/upgrade.md docs/upgrade-older.md CHANGELOG.md", "earlier-differences"},
 		{"docs/ kvorum", "manual"},
 		{"docs/ CHANGELOG.md site/ e2e/tools/site/", "site"},
 		{"store/tools/src/main/", "commands manual"},
