@@ -137,7 +137,7 @@ func (c *certCatalog) addNames() {
 	c.leaf(yes, "SPIFFE URI", certNames(certText(certURI, "spiffe://cluster_1.local/ns/a"), certLoopback))
 	c.leaf(yes, "empty DNS name and email address", certNames(certText(certDNS, ""), certText(certEmail, ""), certLoopback))
 	c.leaf(yes, "odd DNS names", certNames(certText(certDNS, "a_b"), certText(certDNS, "*.*.x"), certText(certDNS, " x:2379"), certText(certDNS, "10.0.0.1"), certLoopback))
-	c.leaf(yes, "IPv4 address in 16 bytes", certNames(certDER(0x87, make([]byte, 10), []byte{255, 255, 127, 0, 0, 1})))
+	c.leaf(no, "IPv4 address in 16 bytes", certNames(certDER(0x87, make([]byte, 10), []byte{255, 255, 127, 0, 0, 1}))).differs = certLegacy
 	c.leaf(yes, "IPv6 address too", certNames(certIP("::1"), certLoopback))
 	c.leaf("", "another address", certNames(certIP("127.0.0.9")))
 	c.leaf(yes, "DNS name in upper case", certNames(certText(certDNS, "LOCALHOST"), certIP("127.0.0.1"))).host = "localhost"
