@@ -199,11 +199,11 @@ func TestManualRestores(t *testing.T) {
 		{name: "copied over the old files, which are then moved as advised", try: func(tr *trial) string {
 			m := newDirMember(tr, "m")
 			m.fill(peer("etcd"), syscall.SIGTERM)
-			// Right beside the data directory, the restored one would prevent the empty start.
-			m.restore("elsewhere/restored")
 			m.sh("rm -r m")
-			m.result()
-			m.sh("cp -r elsewhere/restored/member m/; mkdir old; for f in m/member/*; do case $f in */snap|*/wal) ;; *) mv $f old;; esac; done")
+			// The restore comes later, because its directory would prevent the empty start.
+			m.expect(dirEmpty, m.result())
+			m.restore("restored")
+			m.sh("cp -r restored/member m/; mkdir old; for f in m/member/*; do case $f in */snap|*/wal) ;; *) mv $f old;; esac; done")
 			return m.result()
 		}},
 		{name: "only a snapshot copied to db", differs: &difference{refuses, dirPartialRow, "kvorum import"}, try: func(tr *trial) string {
