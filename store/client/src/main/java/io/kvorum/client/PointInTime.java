@@ -2,6 +2,7 @@ package io.kvorum.client;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.DateTimeException;
@@ -29,7 +30,7 @@ public final class PointInTime {
 
   private static final Path ZONE_FILES = Path.of("/usr/share/zoneinfo");
   private static final Pattern POSIX_ZONE =
-      Pattern.compile("[A-Za-z]{3,}([-+]?)(0?\\d|1[0-7])(:[0-5]\\d)?");
+      Pattern.compile("(?:[A-Za-z]{3,}|<[-+\\w]{3,}>)([-+]?)(0?\\d|1[0-7])(:[0-5]\\d)?");
   private static final Pattern AGE = Pattern.compile("(?=\\d)(\\d+d)?(\\d.*[hms])?");
   private static final Pattern TIME =
       Pattern.compile("(?i)(?:([-\\d]{10})[T ])?(\\d\\d?:[\\d:.]+) ?(Z|UTC|GMT|[-+][\\d:]+)?");
@@ -38,28 +39,34 @@ public final class PointInTime {
 
   /** Returns a clock with which a local time means the same as for date(1), or is refused. */
   public static Clock systemClock() {
-    String variable = System.getenv("TZ");
-    if (variable != null && variable.matches(":?/.*")) {
-      variable = locate(Path.of(variable.replaceFirst("^:", "")), ZONE_FILES).toString();
-    }
-    return Clock.system(zone(variable, ZoneId.systemDefault()));
+    return Clock.system(zone(System.getenv("TZ"), ZoneId.systemDefault(), ZONE_FILES));
   }
 
-  /** Returns the file of the tz database to which a file links, or of which it is a copy. */
-  static Path locate(Path file, Path database) {
+  /** As for the C library, the variable may also name a file, relative to the tz database. */
+  static ZoneId zone(String variable, ZoneId jdk, Path database) {
+    ZoneId named = zone(variable, jdk);
+    if (variable == null || !named.equals(UNKNOWN_ZONE)) {
+      return named;
+    }
+    return zoneOfFile(variable.replaceFirst("^:", ""), database);
+  }
+
+  /** Returns the zone of the database's file to which a file links, or of which it is a copy. */
+  private static ZoneId zoneOfFile(String file, Path database) {
     try {
-      Path real = file.toRealPath();
-      if (zone(real.toString(), UNKNOWN_ZONE).equals(UNKNOWN_ZONE) && Files.isRegularFile(real)) {
+      Path real = database.resolve(file).toRealPath();
+      ZoneId linked = zone(real.toString(), UNKNOWN_ZONE);
+      if (linked.equals(UNKNOWN_ZONE) && Files.isRegularFile(real)) {
         for (String name : new TreeSet<>(ZoneId.getAvailableZoneIds())) {
           Path known = database.resolve(name);
           if (Files.isRegularFile(known) && Files.mismatch(real, known) < 0) {
-            return known;
+            return ZoneId.of(name);
           }
         }
       }
-      return real;
-    } catch (IOException unreadable) {
-      return file;
+      return linked;
+    } catch (IOException | InvalidPathException unreadable) {
+      return UNKNOWN_ZONE;
     }
   }
 

@@ -1,5 +1,6 @@
 package io.kvorum.client;
 
+import static java.time.ZoneOffset.UTC;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
@@ -73,6 +74,8 @@ class PointInTimeTest {
     ":/usr/share/zoneinfo/Europe/Berlin, 10:00",
     "GMT+3, 15:00",
     "IST-5:30, 06:30",
+    "<-03>3, 15:00",
+    "<+0530>-5:30, 06:30",
     "UTC0, 12:00",
     "'', 12:00"
   })
@@ -91,11 +94,15 @@ class PointInTimeTest {
     Files.createSymbolicLink(etc.resolve("link"), berlin);
     Files.copy(berlin, etc.resolve("copy"));
     Files.writeString(etc.resolve("foreign"), "other rules");
+    Files.copy(berlin, Files.createDirectory(database.resolve("posix")).resolve("Berlin"));
+    Files.createSymbolicLink(database.resolve("localtime"), etc.resolve("copy"));
 
     assertThat(new String[] {"link", "copy", "foreign", "missing", "zoneinfo"})
-        .extracting(name -> PointInTime.locate(etc.resolve(name), database).toString())
-        .extracting(path -> PointInTime.zone(path, BERLIN.getZone()).getId())
+        .extracting(name -> PointInTime.zone(":" + etc.resolve(name), UTC, database).getId())
         .containsExactly("Europe/Berlin", "Europe/Berlin", "UT", "UT", "UT");
+    assertThat(new String[] {"posix/Berlin", ":localtime", "posix", "US/Eastern"})
+        .extracting(name -> PointInTime.zone(name, UTC, database).getId())
+        .containsExactly("Europe/Berlin", "Europe/Berlin", "UT", "US/Eastern");
   }
 
   @ParameterizedTest
