@@ -22,6 +22,7 @@ import picocli.CommandLine.Parameters;
     description = "Deletes a key or a range of keys, and prints how many it deleted.")
 public final class DelCommand extends ClientCommand {
   private static final Duration TIME_TO_CANCEL = Duration.ofSeconds(2);
+  private static final Duration TIME_TO_REPORT = Duration.ofSeconds(10);
 
   /** JSON needs several copies of each value in base64. */
   private static final int HEAP_BYTES_PER_PRINTED_BYTE = 10;
@@ -77,7 +78,9 @@ public final class DelCommand extends ClientCommand {
         warn("Kubernetes needs a revision for each key, so this is not atomic; see --atomic");
       }
       if (singly && !dryRun) {
-        deleteEach(session, range, printer);
+        try (var exit = new DelayedExit(TIME_TO_REPORT)) {
+          deleteEach(session, range, printer, exit);
+        }
       } else {
         print(dryRun ? preview(session, range) : delete(session, range), printer);
       }
@@ -119,7 +122,7 @@ public final class DelCommand extends ClientCommand {
   }
 
   /** It skips newer keys, so that it ends although controllers create more. */
-  private void deleteEach(Session session, KeyRange range, Printer printer)
+  private void deleteEach(Session session, KeyRange range, Printer printer, DelayedExit exit)
       throws IOException, InterruptedException {
     requirePermission(session, range);
     var total = DeleteRangeResponse.newBuilder().setHeader(session.header(range));
@@ -128,6 +131,9 @@ public final class DelCommand extends ClientCommand {
     long room = Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_PRINTED_BYTE;
     try {
       for (KeyValue pair; (pair = keys.next()) != null; ) {
+        if (exit.isSignalled()) {
+          throw new IOException("a signal has interrupted the command");
+        }
         if (pair.getCreateRevision() <= began) {
           if (previous && (room -= pair.getSerializedSize()) < 0 && total.getDeleted() > 0) {
             throw new IOException("this command's heap cannot hold more values for --prev-kv");
