@@ -7,6 +7,7 @@ import (
 
 	"kvorum.io/e2e/bench/measure"
 	"kvorum.io/e2e/bench/registry"
+	"kvorum.io/e2e/bench/report"
 )
 
 // speedRows are measured with etcd's benchmark, except for the last. Their turns are short, because the speed of a shared machine drifts within seconds.
@@ -43,7 +44,7 @@ func toolRanges(clients int, keys string) load {
 	return tool(strings.Join([]string{"range", keys, "--consistency=l", toolClients(clients)}, " "))
 }
 
-// speed is the manual's first table: three members with mTLS and no authentication, beside a server that stores nothing.
+// speed measures single requests to three members with mTLS and no authentication, beside a server that stores nothing.
 func speed(c comparison) {
 	connect := named("connect")
 	connect.count = 300
@@ -63,6 +64,7 @@ func speed(c comparison) {
 		}
 		for _, w := range speedRows {
 			if chosen(w.name) {
+				c.awaitCompilers(w, targets)
 				c.inTurns(w, targets)
 			}
 		}
@@ -93,6 +95,21 @@ func (c comparison) speedTargets(tlsDir string) (targets []*measure.Target) {
 	return append(targets, c.startNoStore(tlsDir))
 }
 
+// awaitCompilers repeats a workload on each JVM until its JIT compilers take less than a tenth of the CPU time.
+func (c comparison) awaitCompilers(w workload, targets []*measure.Target) {
+	const turnsMax, warmShare = 10, 0.1
+	for _, t := range targets {
+		if t.Name != report.Kvorum && t.Name != report.Old {
+			continue
+		}
+		for range turnsMax {
+			if s := w.run(t, c.Scaled(w.count)); c.Trial || s.CompilerSeconds < warmShare*s.CPUSeconds {
+				break
+			}
+		}
+	}
+}
+
 // inTurns drops a first round, in which the servers warm up. The next one also begins with etcd, which makes that the first column.
 func (c comparison) inTurns(w workload, targets []*measure.Target) {
 	for round := range 1 + c.Rounds {
@@ -102,6 +119,7 @@ func (c comparison) inTurns(w workload, targets []*measure.Target) {
 				t.Note(w.label+": throughput, /s", s.Rate()).Gate = true
 				t.Note(w.label+": p99, ms", s.Millis[99])
 				t.Note(w.label+": CPU, µs", s.cpuMicros())
+				t.Note(w.label+": CPU of the JIT compilers, µs", s.CompilerSeconds*1e6/float64(s.Ops))
 				t.Note(w.label+": context switches", s.ContextSwitches/float64(s.Ops))
 			}
 		}
