@@ -10,7 +10,23 @@ updates:
         update-types: [patch]
     ignore:
       - dependency-name: "io.kvorum:*"
-      # Quarkus decides the minor version of Netty, and Netty that of gRPC.
+      # Dependabot proposes only the newest version that it does not ignore. So each library that stays on an older line needs a rule, or it gets no patches.
+      - dependency-name: "io.quarkus*"
+        update-types: ["version-update:semver-major", "version-update:semver-minor"]
+      - dependency-name: "io.fabric8:*"
+        update-types: ["version-update:semver-major", "version-update:semver-minor"]
+      - dependency-name: "io.javaoperatorsdk:*"
+        update-types: ["version-update:semver-major", "version-update:semver-minor"]
+      - dependency-name: "io.smallrye.stork:*"
+        update-types: ["version-update:semver-major", "version-update:semver-minor"]
+      - dependency-name: "io.projectreactor:*"
+        update-types: ["version-update:semver-major", "version-update:semver-minor"]
+      - dependency-name: "org.springframework*"
+        update-types: ["version-update:semver-major", "version-update:semver-minor"]
+      - dependency-name: "net.openhft:*"
+        update-types: ["version-update:semver-major", "version-update:semver-minor"]
+      - dependency-name: "com.google.http-client:*"
+        update-types: ["version-update:semver-major", "version-update:semver-minor"]
       - dependency-name: "io.netty:*"
         update-types: ["version-update:semver-major", "version-update:semver-minor"]
       - dependency-name: "io.grpc:*"

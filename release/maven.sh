@@ -12,7 +12,7 @@ modules=(store/protocol store/client discovery integrations/fabric8 integrations
 mkdir -p "$root/target"
 exec 9>"$root/target/library.lock"
 flock --timeout 1800 9
-"$root/mvnw" -B --no-transfer-progress -Plibrary -Dmaven.test.skip -pl ".,$(IFS=,; echo "${modules[*]}")" "$@" package >&2
+"$root/mvnw" -B --no-transfer-progress -Plibrary -Dmaven.test.skip -pl ".,$(IFS=,; echo "${modules[*]}")" package "$@" >&2
 
 for module in . "${modules[@]}"; do
 	name=$(sed -n 's/^  <artifactId>\(.*\)<\/artifactId>/\1/p' "$root/$module/pom.xml")

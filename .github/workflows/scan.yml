@@ -1,4 +1,4 @@
-# Fails if a library of the store or the operator has a published vulnerability, or if the newest GraalVM builder rejects the store.
+# Fails if a dependency of the store, the operator or the Java libraries has a published vulnerability, or if the newest GraalVM builder rejects the store.
 name: Scan
 
 on:
@@ -25,8 +25,15 @@ jobs:
       - run: >-
           ./mvnw -B --no-transfer-progress -Dmaven.test.skip -Dkvorum.aot.skip package
           org.cyclonedx:cyclonedx-maven-plugin:2.9.1:makeAggregateBom -DoutputFormat=json -DincludeProvidedScope=false
+      # The published Java libraries have further dependencies, and an older protobuf.
+      - run: >-
+          release/maven.sh target/maven -Dmaven.javadoc.skip
+          org.cyclonedx:cyclonedx-maven-plugin:2.9.1:makeAggregateBom -DoutputFormat=json -DincludeProvidedScope=false
       # The scanner fails if it finds no library in the file. Its GitHub action would report success then.
-      - run: go run github.com/google/osv-scanner/v2/cmd/osv-scanner@v2.3.8 scan source --no-ignore --lockfile=target/bom.json
+      - run: |
+          for sbom in target/bom.json target/library/bom.json; do
+            go run github.com/google/osv-scanner/v2/cmd/osv-scanner@v2.3.8 scan source --no-ignore --lockfile="$sbom"
+          done
 
   newest-builder:
     if: ${{ !inputs.libraries-only }}
