@@ -20,7 +20,7 @@ class MetadataTest {
   }
 
   @Test
-  void listsEveryMessageCommandAndOption() throws Exception {
+  void listsEveryMessageCommandOptionAndChannel() throws Exception {
     assertThat(RequiredMetadata.unmet(RequiredMetadata.declared(), Metadata.parse(shipped)))
         .as("store/native/metadata add")
         .isEmpty();
@@ -29,7 +29,8 @@ class MetadataTest {
   @Test
   void anEntryThatIsTakenOutIsMissed() throws Exception {
     Map<String, String> needs = RequiredMetadata.declared();
-    for (String type : Set.of("etcdserverpb.PutRequest", "mirror.MirrorCommand")) {
+    for (String type :
+        Set.of("etcdserverpb.PutRequest", "mirror.MirrorCommand", "EpollDomainDatagramChannel")) {
       String less = shipped.replaceFirst(".*\"type\":\"[\\w.]*" + type + "\".*\n", "");
 
       assertThat(RequiredMetadata.unmet(needs, Metadata.parse(less)).keySet())

@@ -3,8 +3,6 @@ package io.kvorum.graal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.lang.classfile.ClassFile;
 import java.lang.classfile.constantpool.MemberRefEntry;
 import java.lang.classfile.constantpool.PoolEntry;
 import java.util.ArrayList;
@@ -29,13 +27,10 @@ class RandomSeedsTest {
   }
 
   private static boolean usesAFactory(String className) throws IOException {
-    String file = className.replace('.', '/') + ".class";
-    try (InputStream in = RandomSeedsTest.class.getClassLoader().getResourceAsStream(file)) {
-      for (PoolEntry entry : ClassFile.of().parse(in.readAllBytes()).constantPool()) {
-        if (entry instanceof MemberRefEntry member
-            && (member.owner().asInternalName() + "." + member.name()).matches(FACTORIES)) {
-          return true;
-        }
+    for (PoolEntry entry : RequiredMetadata.constantPool(className)) {
+      if (entry instanceof MemberRefEntry member
+          && (member.owner().asInternalName() + "." + member.name()).matches(FACTORIES)) {
+        return true;
       }
     }
     return false;

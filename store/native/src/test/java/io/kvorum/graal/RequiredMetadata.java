@@ -6,7 +6,13 @@ import io.kvorum.graal.recorder.AccessNames;
 import io.netty.channel.ChannelHandler;
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.constantpool.ClassEntry;
+import java.lang.classfile.constantpool.ConstantPool;
+import java.lang.classfile.constantpool.PoolEntry;
 import java.lang.reflect.AnnotatedElement;
+import java.lang.reflect.Constructor;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
@@ -35,6 +41,8 @@ final class RequiredMetadata {
 
   private static final Pattern ZSTD_FILE = Pattern.compile("(resource .*/libzstd-jni-).*\\.so");
 
+  private static final Pattern CHANNEL = Pattern.compile("io/netty/channel/.*Channel");
+
   private RequiredMetadata() {}
 
   /** Reads the accesses that the recorder has written into a directory. */
@@ -57,7 +65,7 @@ final class RequiredMetadata {
   static SortedMap<String, String> declared() throws IOException, ClassNotFoundException {
     SortedMap<String, String> needs = new TreeMap<>();
     for (String name : classNames()) {
-      Class<?> type = Class.forName(name, false, RequiredMetadata.class.getClassLoader());
+      Class<?> type = load(name);
       if (!type.isInterface()
           && (MessageOrBuilder.class.isAssignableFrom(type)
               || ProtocolMessageEnum.class.isAssignableFrom(type))) {
@@ -66,6 +74,10 @@ final class RequiredMetadata {
       }
       if (ChannelHandler.class.isAssignableFrom(type)) {
         needs.put(AccessNames.type(type), "Netty");
+      }
+      for (Constructor<?> channel : channelsNamedIn(name)) {
+        needs.put(AccessNames.type(channel.getDeclaringClass()), name);
+        needs.put(AccessNames.member(channel), name);
       }
       List<String> options =
           Stream.concat(
@@ -84,6 +96,32 @@ final class RequiredMetadata {
       }
     }
     return needs;
+  }
+
+  /** Netty creates a channel through the constructor of the class that a bootstrap is given. */
+  private static List<Constructor<?>> channelsNamedIn(String className)
+      throws IOException, ClassNotFoundException {
+    List<Constructor<?>> constructors = new ArrayList<>();
+    for (PoolEntry entry : constantPool(className)) {
+      if (entry instanceof ClassEntry named && CHANNEL.matcher(named.name()).matches()) {
+        Class<?> channel = load(named.asInternalName().replace('/', '.'));
+        Arrays.stream(channel.getConstructors())
+            .filter(constructor -> constructor.getParameterCount() == 0)
+            .forEach(constructors::add);
+      }
+    }
+    return constructors;
+  }
+
+  static ConstantPool constantPool(String className) throws IOException {
+    String file = className.replace('.', '/') + ".class";
+    try (InputStream in = RequiredMetadata.class.getClassLoader().getResourceAsStream(file)) {
+      return ClassFile.of().parse(in.readAllBytes()).constantPool();
+    }
+  }
+
+  private static Class<?> load(String className) throws ClassNotFoundException {
+    return Class.forName(className, false, RequiredMetadata.class.getClassLoader());
   }
 
   static SortedMap<String, String> unmet(Map<String, String> needs, Set<String> allowed) {
