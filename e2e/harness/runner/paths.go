@@ -29,7 +29,7 @@ func requiredRows() []row {
 		{javaBuild + "*.java checks/", "lint-java"},
 		{"*.go checks/", "lint-go"},
 		{"*.*js operator/console/pom.xml checks/", "lint-js"},
-		{javaBuild + "kvorum .ci/ .github/ e2e/ci e2e/*.go e2e/go. e2e/bench/ e2e/harness/ e2e/tools/docs/", "harness"},
+		{javaBuild + "kvorum .ci/ .github/ crds/ e2e/ci e2e/*.go e2e/go. e2e/bench/ e2e/harness/ e2e/tools/docs/", "harness"},
 		{javaBuild + "store/protocol/ store/client/ checks/api.sh", "api-of-client"},
 		{"store/raft/model/ store/raft/src/main/", "model"},
 		{"charts/ crds/", "chart"},

@@ -268,6 +268,11 @@ func (w *world) covered() error {
 			messages = collect(c.at("spec"), messages)
 		}
 	}
+	return rulesMatch(messages)
+}
+
+// rulesMatch compares the table with the messages of all validation rules.
+func rulesMatch(messages []string) error {
 	for _, m := range messages {
 		if !slices.ContainsFunc(rules, func(r rule) bool { return strings.Contains(m, r.message) }) {
 			return fmt.Errorf("the rule %q is not tried", m)
