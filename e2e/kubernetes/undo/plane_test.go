@@ -167,6 +167,12 @@ func (p *plane) awaitTwoCompactions(t *testing.T) {
 
 // postponeCompactions makes up for the short interval. With the default one, a user has five minutes to paste the command.
 func (p *plane) postponeCompactions(t *testing.T) (resume func()) {
+	await(t, "the API server has created "+compactionKey, func() error {
+		if p.get(t, compactionKey).Count == 0 {
+			return errors.New("the key is missing")
+		}
+		return nil
+	})
 	return repeat(t, func() error {
 		return suite.ErrorOf(p.store.Put(suite.Within(limit), compactionKey, "", clientv3.WithIgnoreValue()))
 	})
