@@ -39,7 +39,7 @@ public record ServiceInstance(
   private static final int NUMBER_MAX = 65_535;
 
   /** Returns the instance, or nothing if the entry's address is neither HOST nor HOST:PORT. */
-  static Optional<ServiceInstance> of(String instance, ServiceEntry entry) {
+  static Optional<ServiceInstance> of(String instance, ServiceEntry entry, SharedTexts texts) {
     String address = entry.address();
     int colon = address.lastIndexOf(':');
     boolean bare =
@@ -59,26 +59,22 @@ public record ServiceInstance(
             host,
             literal,
             port,
-            namedPorts(metadata),
+            namedPorts(metadata, texts),
             number(metadata.getOrDefault("priority", ""), 0),
             number(metadata.getOrDefault("weight", ""), 1),
-            shared(metadata.getOrDefault("zone", "")),
-            shared(metadata.getOrDefault("version", ""))));
+            texts.lowerCase(metadata.getOrDefault("zone", "")),
+            texts.lowerCase(metadata.getOrDefault("version", ""))));
   }
 
-  private static Map<String, Integer> namedPorts(Map<String, String> metadata) {
+  private static Map<String, Integer> namedPorts(Map<String, String> metadata, SharedTexts texts) {
     Map<String, Integer> ports = new HashMap<>();
     metadata.forEach((key, value) -> {
       if (key.startsWith(ServiceEntry.PORT_PREFIX) && number(value, 0) > 0) {
-        ports.put(shared(key.substring(ServiceEntry.PORT_PREFIX.length())), number(value, 0));
+        String name = key.substring(ServiceEntry.PORT_PREFIX.length());
+        ports.put(texts.lowerCase(name), number(value, 0));
       }
     });
     return Map.copyOf(ports);
-  }
-
-  /** Thousands of instances have the same few values, so they share one string. */
-  private static String shared(String value) {
-    return value.toLowerCase(Locale.ROOT).intern();
   }
 
   private static String unbracketed(String host) {

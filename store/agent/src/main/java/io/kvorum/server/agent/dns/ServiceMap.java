@@ -28,6 +28,7 @@ final class ServiceMap implements ServiceTable {
 
   private final String prefix;
   private final long salt;
+  private final SharedTexts texts = new SharedTexts();
   private Map<String, Service> services = new HashMap<>();
 
   /** How many dotted service names have each suffix. */
@@ -102,7 +103,7 @@ final class ServiceMap implements ServiceTable {
     String name = key.substring(key.lastIndexOf('/') + 1);
     return serviceOf(key)
         .flatMap(service -> ServiceEntry.parse(value.toStringUtf8()))
-        .flatMap(entry -> ServiceInstance.of(name, entry));
+        .flatMap(entry -> ServiceInstance.of(name, entry, texts));
   }
 
   /** Adds, replaces or deletes an entry, and returns whether DNS serves it. */

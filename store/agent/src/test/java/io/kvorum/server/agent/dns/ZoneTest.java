@@ -145,7 +145,8 @@ class ZoneTest {
   @ParameterizedTest
   @ValueSource(strings = {"unix:///run/x.sock", "http://10.0.0.1:80", "10.0.0.1:http", "10.0.0.1:99999", "10.0.0.999:1", ":80", "a b:80", "[fd00::1%eth0]:80", "-x:1"})
   void addresses_that_dns_cannot_tell_are_passed_over(String address) {
-    assertThat(ServiceInstance.of("a", new ServiceEntry(address, Map.of()))).isEmpty();
+    ServiceEntry entry = new ServiceEntry(address, Map.of());
+    assertThat(ServiceInstance.of("a", entry, new SharedTexts())).isEmpty();
   }
 
   @Test
