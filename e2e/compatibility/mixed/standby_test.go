@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -85,8 +86,11 @@ func TestStandbyReplacesEtcdUnderLoadAndGoesBack(t *testing.T) {
 	awaitLogged(t, mirrorLog, "waiting until the source is promoted")
 	commandFails(t, m, "the source still changes", "promote", "--quiet-time=30s")
 	clients.leadTo()
+	// The mirror begins with a temporary lease at etcd, and could also repair a difference before the comparison.
+	must(t, following.Process.Signal(syscall.SIGSTOP))
 	promote(t, m)
 	sameContent(t, old.Members[0], m)
+	must(t, following.Process.Signal(syscall.SIGCONT))
 	clients.leadTo(standby.Members...)
 	l.advance(t, m, 50)
 	keys, _ := l.acknowledged()
