@@ -76,6 +76,9 @@ public final class PointInTime {
     Matcher posix = POSIX_ZONE.matcher(name);
     if (ZoneId.getAvailableZoneIds().contains(name)) {
       return ZoneId.of(name);
+    } else if (name.matches("EST|MST|HST")) {
+      // The JDK omits these zones of the tz database. Its other short ids are not in that database.
+      return ZoneId.of(name, ZoneId.SHORT_IDS);
     } else if (variable != null && posix.matches()) {
       int minutes = posix.group(3) == null ? 0 : Integer.parseInt(posix.group(3).substring(1));
       int sign = posix.group(1).equals("-") ? 1 : -1;

@@ -72,6 +72,9 @@ class PointInTimeTest {
   @CsvSource({
     "Europe/Berlin, 10:00",
     ":/usr/share/zoneinfo/Europe/Berlin, 10:00",
+    "EST, 17:00",
+    "MST, 19:00",
+    ":/usr/share/zoneinfo/HST, 22:00",
     "GMT+3, 15:00",
     "IST-5:30, 06:30",
     "<-03>3, 15:00",
