@@ -110,6 +110,10 @@ func (w *world) echo(want int) (map[string]object, error) {
 		}
 		found = map[string]object{}
 		for _, p := range items {
+			// A pod stays Ready for a moment after its deletion, and its successor may not exist yet.
+			if p.text("metadata", "deletionTimestamp") != "" {
+				return fmt.Errorf("%s is terminating", p.name())
+			}
 			if status, reason := p.condition("Ready"); status != "True" {
 				return fmt.Errorf("%s: Ready is %q (%s)", p.name(), status, reason)
 			}
