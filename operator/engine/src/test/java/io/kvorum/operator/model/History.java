@@ -81,8 +81,13 @@ public final class History {
 
   /** So many seconds and one pass, which may die anywhere. */
   public void pass(int seconds) {
-    largestSize = Math.max(largestSize, world.cluster.getSpec().storage().bytes());
     world.tick(seconds);
+    reconcile();
+  }
+
+  /** Runs one reconcile, and lets no time pass. */
+  void reconcile() {
+    largestSize = Math.max(largestSize, world.cluster.getSpec().storage().bytes());
     try {
       ClusterEngine.Outcome outcome = engine.pass();
       last = outcome.plan();

@@ -9,6 +9,8 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@link MistakeHistory} describes what each history checks. */
 @Tag("randomized")
@@ -34,6 +36,16 @@ class MistakeHistoriesTest {
   @Test
   void twoMistakesCostNoDataAndTheQuorumReturns() {
     assertThat(failures(true)).isEmpty();
+  }
+
+  /** With these seeds, the member stops being a voter between the deletion and the reconcile. */
+  @ParameterizedTest
+  @CsvSource({"QUORUM_RECOVERY, 159380915", "RESTORE_IN_PLACE, 98"})
+  void statusNeedNotNameThePvcOfFormerVoter(PlannedWork work, long seed) {
+    MistakeHistory run = new MistakeHistory(seed, work, List.of(Mistake.DELETED_PVC));
+    run.begin();
+    run.err(stepsWithoutMistake(work));
+    assertThat(run.votersWithDeletedPvc).isEmpty();
   }
 
   private List<String> failures(boolean two) {

@@ -190,18 +190,18 @@ final class MistakeHistory {
   private void step() {
     world.disruptions.tick();
     // Real certificates make a reconcile slow, and their changes take minutes.
-    int seconds = world.trust.isPresent() ? 30 : 5;
+    world.tick(world.trust.isPresent() ? 30 : 5);
     if (absentSteps > 0) {
       absentSteps--;
-      world.tick(seconds);
     } else {
       stepsWithoutQuorum--;
+      // A recovery or a restore changes the voters during the tick, so they are read after it.
       world.store.list.values().stream()
           .filter(entry -> !entry.learner && world.members.containsKey(entry.name()))
           .map(ModelStore.Entry::name)
           .filter(name -> !world.claims.containsKey(name) || world.claims.get(name).terminating)
           .forEach(votersWithDeletedPvc::add);
-      history.pass(seconds);
+      history.reconcile();
       world.cluster.known().conditions().stream()
           .map(condition -> condition.type() + " " + condition.reason() + " " + condition.message())
           .forEach(reports::add);
