@@ -33,7 +33,7 @@ func newEnvironment(s settings, root string) (environment, error) {
 		if err := errors.Join(os.RemoveAll(bin), os.Mkdir(bin, 0o755), os.Symlink(s.program, kvorum), os.Symlink(s.program, filepath.Join(bin, "etcd"))); err != nil {
 			return environment{}, err
 		}
-		common = append(common, "KVORUM="+kvorum, "KVORUM_STORE="+kvorum)
+		common = append(common, "KVORUM_STORE="+kvorum)
 	}
 	// The newest Kubernetes takes twenty minutes to compile, so the short run takes packaged programs if it can get them.
 	if os.Getenv("K8S_BIN") == "" && !s.long && shellSucceeds("command -v micromamba") {

@@ -153,9 +153,9 @@ func newPlan(s settings) plan {
 			startup("startup", "-short -skip ^TestLong").coveredBy("startup-all"), startup("startup-all", `-results "$WORK.md"`, root),
 		}},
 		{"etcdctl", compatibility, "every etcdctl command works, and Kvorum's own commands print the same output", []step{
-			{name: "etcdctl", run: `QUICK=` + pick(s, "1", "") + ` ./with-cluster.sh ENDPOINTS "$SERVER" 3 compatibility/clients/etcdctl.sh`, needs: builtWithEtcd,
+			{name: "etcdctl", run: `QUICK=` + pick(s, "1", "") + ` KVORUM="$SERVER" ./with-cluster.sh ENDPOINTS "$SERVER" 3 compatibility/clients/etcdctl.sh`, needs: builtWithEtcd,
 				requires: []requirement{curl, python}, cores: 0.8, jvm: recorded},
-			{name: "commands", run: `./with-cluster.sh ENDPOINTS "$SERVER" 1 compatibility/clients/commands.sh`, needs: builtWithEtcd, cores: 1, jvm: recorded},
+			{name: "commands", run: `KVORUM="$SERVER" ./with-cluster.sh ENDPOINTS "$SERVER" 1 compatibility/clients/commands.sh`, needs: builtWithEtcd, cores: 1, jvm: recorded},
 		}},
 		{"earlier", compatibility, "the command tests of the two previous releases pass, except for the differences that the manual announces", []step{
 			{name: "earlier-commands", run: goTest + `./compatibility/earlier -run ^TestCommands -server "$JVM_BUILD/bin/kvorum"`, needs: builtWithEtcd,
