@@ -41,7 +41,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   maxUnavailable: 1
@@ -60,7 +60,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: kubectl
 ---
 # Source: kvorum/templates/aggregated-roles.yaml
@@ -71,7 +71,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: kubectl
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
@@ -94,7 +94,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: kubectl
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
@@ -112,7 +112,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [""]
@@ -137,7 +137,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [kvorum.io]
@@ -231,7 +231,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [admissionregistration.k8s.io]
@@ -247,7 +247,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -266,7 +266,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -285,7 +285,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -306,7 +306,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [coordination.k8s.io]
@@ -324,7 +324,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [coordination.k8s.io]
@@ -341,7 +341,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: kubectl
 rules:
 - apiGroups: [""]
@@ -364,7 +364,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -384,7 +384,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -404,7 +404,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: kubectl
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -424,7 +424,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   selector:
@@ -447,7 +447,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   replicas: 2
@@ -460,7 +460,7 @@ spec:
       labels:
         app.kubernetes.io/name: kvorum-operator
         app.kubernetes.io/instance: "kvorum"
-        app.kubernetes.io/version: "0.8.0"
+        app.kubernetes.io/version: "0.9.0"
         app.kubernetes.io/managed-by: kubectl
     spec:
       serviceAccountName: "kvorum-operator"
@@ -471,7 +471,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: operator
-        image: "kvorum/kvorum-operator:0.8.0"
+        image: "kvorum/kvorum-operator:0.9.0"
         imagePullPolicy: IfNotPresent
         env:
         - name: POD_NAME
@@ -576,7 +576,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: kubectl
   annotations:
     # Otherwise AKS changes the namespaceSelector, and the next upgrade conflicts with that.
@@ -655,7 +655,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   # With Fail, no namespace could be deleted while the CRD is not installed.
@@ -729,7 +729,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: kubectl
 spec:
   policyName: "kvorum-operator-kvorum-system-deletion-protection"

@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.kvorum</groupId>
     <artifactId>kvorum-parent</artifactId>
-    <version>0.8.0</version>
+    <version>0.9.0</version>
   </parent>
   <!-- No module of the build: java.sh resolves from it what it looks at new sources with, and what their tests use. -->
   <artifactId>kvorum-checks</artifactId>

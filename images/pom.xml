@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.kvorum</groupId>
     <artifactId>kvorum-parent</artifactId>
-    <version>0.8.0</version>
+    <version>0.9.0</version>
   </parent>
   <!-- Images as OCI archives, without a container engine: `mvnw -Pimage package`. -->
   <artifactId>kvorum-images</artifactId>

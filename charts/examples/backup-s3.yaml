@@ -21,7 +21,7 @@ kind: KvorumCluster
 metadata:
   name: orders
 spec:
-  version: 0.8.0
+  version: 0.9.0
   storage:
     size: 8Gi
   autoCompaction:

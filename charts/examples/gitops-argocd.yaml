@@ -9,7 +9,7 @@ spec:
   project: default
   source:
     repoURL: https://git.example/kvorum.git
-    targetRevision: 0.8.0
+    targetRevision: 0.9.0
     path: charts/kvorum
     helm:
       valuesObject:

@@ -8,7 +8,7 @@ spec:
   url: https://git.example/kvorum.git
   interval: 10m
   ref:
-    tag: 0.8.0
+    tag: 0.9.0
 ---
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease

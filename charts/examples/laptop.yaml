@@ -6,7 +6,7 @@ kind: KvorumCluster
 metadata:
   name: demo
 spec:
-  version: 0.8.0
+  version: 0.9.0
   replicas: 1
   storage:
     size: 1Gi

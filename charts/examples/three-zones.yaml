@@ -5,7 +5,7 @@ kind: KvorumCluster
 metadata:
   name: orders
 spec:
-  version: 0.8.0
+  version: 0.9.0
   replicas: 3
   storage:
     size: 20Gi

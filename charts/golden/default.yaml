@@ -10,9 +10,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
@@ -30,9 +30,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 ---
 # Source: kvorum/templates/aggregated-roles.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -42,9 +42,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
 rules:
@@ -66,9 +66,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
 - apiGroups: [kvorum.io]
@@ -85,9 +85,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 rules:
 - apiGroups: [""]
   resources: [nodes]
@@ -111,9 +111,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters]
@@ -206,9 +206,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 rules:
 - apiGroups: [admissionregistration.k8s.io]
   resources: [mutatingwebhookconfigurations]
@@ -223,9 +223,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -243,9 +243,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -263,9 +263,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -285,9 +285,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 rules:
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
@@ -304,9 +304,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 rules:
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
@@ -322,9 +322,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 rules:
 - apiGroups: [""]
   resources: [secrets]
@@ -346,9 +346,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -367,9 +367,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -388,9 +388,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -409,9 +409,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 spec:
   selector:
     app.kubernetes.io/name: kvorum-operator
@@ -433,9 +433,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 spec:
   replicas: 2
   selector:
@@ -447,9 +447,9 @@ spec:
       labels:
         app.kubernetes.io/name: kvorum-operator
         app.kubernetes.io/instance: "kvorum"
-        app.kubernetes.io/version: "0.8.0"
+        app.kubernetes.io/version: "0.9.0"
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: "kvorum-0.8.0"
+        helm.sh/chart: "kvorum-0.9.0"
     spec:
       serviceAccountName: "kvorum-operator"
       enableServiceLinks: false
@@ -459,7 +459,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: operator
-        image: "kvorum/kvorum-operator:0.8.0"
+        image: "kvorum/kvorum-operator:0.9.0"
         imagePullPolicy: IfNotPresent
         env:
         - name: POD_NAME
@@ -564,9 +564,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
   annotations:
     # Otherwise AKS changes the namespaceSelector, and the next upgrade conflicts with that.
     admissions.enforcer/disabled: "true"
@@ -644,9 +644,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 spec:
   # With Fail, no namespace could be deleted while the CRD is not installed.
   failurePolicy: Ignore
@@ -719,9 +719,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 spec:
   policyName: "kvorum-operator-kvorum-system-deletion-protection"
   validationActions: [Deny]
@@ -739,9 +739,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kvorum-operator-test
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -757,7 +757,7 @@ spec:
     kubernetes.io/arch: amd64
   containers:
   - name: check
-    image: "kvorum/kvorum-operator:0.8.0"
+    image: "kvorum/kvorum-operator:0.9.0"
     imagePullPolicy: IfNotPresent
     args: [check, "http://kvorum-operator.kvorum-system.svc:8080/q/health/ready"]
     resources:

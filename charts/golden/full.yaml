@@ -12,9 +12,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
@@ -34,9 +34,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
   annotations:
     a: b
 ---
@@ -51,9 +51,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 rules:
 - apiGroups: [authentication.k8s.io]
   resources: [tokenreviews]
@@ -73,9 +73,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters, kvorummembers, kvorumoperations, kvorumbackups, kvorumbackupschedules]
@@ -95,9 +95,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters/keys]
@@ -114,9 +114,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters/login]
@@ -133,9 +133,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters/keys]
@@ -156,9 +156,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 rules:
 - apiGroups: [""]
   resources: [nodes]
@@ -181,9 +181,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 rules:
 - apiGroups: [admissionregistration.k8s.io]
   resources: [mutatingwebhookconfigurations]
@@ -200,9 +200,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -222,9 +222,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -244,9 +244,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -268,9 +268,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 rules:
 - apiGroups: [""]
   resources: [secrets]
@@ -292,9 +292,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 rules:
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
@@ -312,9 +312,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters]
@@ -406,9 +406,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 rules:
 - apiGroups: [kvorum.io]
   resources: [kvorumclusters]
@@ -501,9 +501,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 rules:
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
@@ -521,9 +521,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 rules:
 - apiGroups: [""]
   resources: [secrets]
@@ -547,9 +547,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -570,9 +570,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -593,9 +593,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -616,9 +616,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -639,9 +639,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -662,9 +662,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -685,9 +685,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 spec:
   selector:
     app.kubernetes.io/name: kvorum-operator
@@ -714,9 +714,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 spec:
   replicas: 2
   selector:
@@ -730,9 +730,9 @@ spec:
         team: platform
         app.kubernetes.io/name: kvorum-operator
         app.kubernetes.io/instance: "kvorum"
-        app.kubernetes.io/version: "0.8.0"
+        app.kubernetes.io/version: "0.9.0"
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: "kvorum-0.8.0"
+        helm.sh/chart: "kvorum-0.9.0"
       annotations:
         note: hello
     spec:
@@ -896,9 +896,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
   annotations:
     # Otherwise AKS changes the namespaceSelector, and the next upgrade conflicts with that.
     admissions.enforcer/disabled: "true"
@@ -988,9 +988,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 spec:
   groups:
   - name: "kvorum-operator"
@@ -1090,9 +1090,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 spec:
   selector:
     matchLabels:
@@ -1116,9 +1116,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 spec:
   # With Fail, no namespace could be deleted while the CRD is not installed.
   failurePolicy: Ignore
@@ -1193,9 +1193,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
 spec:
   policyName: "kvorum-operator-kvorum-system-deletion-protection"
   validationActions: [Deny]
@@ -1223,9 +1223,9 @@ metadata:
     team: common
     app.kubernetes.io/name: kvorum-operator-test
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "kvorum-0.8.0"
+    helm.sh/chart: "kvorum-0.9.0"
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded

@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.kvorum</groupId>
     <artifactId>kvorum-parent</artifactId>
-    <version>0.8.0</version>
+    <version>0.9.0</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <!-- The server as a native executable: `mvnw -Pnative package`. Without the profile, only what native-image would be given is made, for the tests. -->

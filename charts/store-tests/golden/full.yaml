@@ -10,7 +10,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.8.0
+    helm.sh/chart: kvorum-store-0.9.0
     team: shop
   annotations:
     note: common
@@ -43,7 +43,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.8.0
+    helm.sh/chart: kvorum-store-0.9.0
     team: shop
   annotations:
     note: common
@@ -67,7 +67,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.8.0
+    helm.sh/chart: kvorum-store-0.9.0
     team: shop
   annotations:
     note: common
@@ -84,7 +84,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.8.0
+    helm.sh/chart: kvorum-store-0.9.0
     team: shop
   annotations:
     kvorum.io/empty-volume: bootstrap
@@ -120,7 +120,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.8.0
+    helm.sh/chart: kvorum-store-0.9.0
     team: shop
   annotations:
     note: common
@@ -154,7 +154,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.8.0
+    helm.sh/chart: kvorum-store-0.9.0
     team: shop
   annotations:
     note: common
@@ -186,7 +186,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.8.0
+    helm.sh/chart: kvorum-store-0.9.0
     team: shop
   annotations:
     note: common
@@ -245,7 +245,7 @@ spec:
               topologyKey: kubernetes.io/hostname
       containers:
         - name: etcd
-          image: "registry.example/kvorum/kvorum:0.8.0"
+          image: "registry.example/kvorum/kvorum:0.9.0"
           imagePullPolicy: IfNotPresent
           env:
             - name: MY_POD_NAME
@@ -361,7 +361,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.8.0
+    helm.sh/chart: kvorum-store-0.9.0
     team: shop
   annotations:
     note: common

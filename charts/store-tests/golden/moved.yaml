@@ -10,7 +10,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.8.0
+    helm.sh/chart: kvorum-store-0.9.0
 spec:
   maxUnavailable: 1
   selector:
@@ -31,7 +31,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.8.0
+    helm.sh/chart: kvorum-store-0.9.0
 automountServiceAccountToken: false
 ---
 # Source: parent/charts/etcd/templates/statefulset.yaml
@@ -45,7 +45,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.8.0
+    helm.sh/chart: kvorum-store-0.9.0
 type: Opaque
 data:
   etcd-root-password: a2VwdA==
@@ -61,7 +61,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.8.0
+    helm.sh/chart: kvorum-store-0.9.0
 type: Opaque
 data:
   jwt-token.pem: a2VwdCBrZXk=
@@ -77,7 +77,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.8.0
+    helm.sh/chart: kvorum-store-0.9.0
   annotations:
     kvorum.io/empty-volume: refuse
 data:
@@ -105,7 +105,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.8.0
+    helm.sh/chart: kvorum-store-0.9.0
 spec:
   type: ClusterIP
   clusterIP: None
@@ -133,7 +133,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.8.0
+    helm.sh/chart: kvorum-store-0.9.0
 spec:
   type: ClusterIP
   sessionAffinity: "None"
@@ -156,7 +156,7 @@ metadata:
     app.kubernetes.io/instance: shop
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: etcd
-    helm.sh/chart: kvorum-store-0.8.0
+    helm.sh/chart: kvorum-store-0.9.0
 spec:
   replicas: 3
   serviceName: shop-etcd-headless
@@ -201,7 +201,7 @@ spec:
               weight: 100
       containers:
         - name: etcd
-          image: "kvorum/kvorum:0.8.0"
+          image: "kvorum/kvorum:0.9.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false

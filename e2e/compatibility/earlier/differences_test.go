@@ -16,18 +16,6 @@ func differences() []difference {
 	const kubernetes = "UndoKubernetesTest.java"
 	return []difference{
 		{
-			scope:     scope{"0.6.0", serverTests},
-			checklist: "`kvorum status` advises `kvorum disarm`",
-			tests:     []string{"ClientCommandsTest.statusFailsForAnAlarmAndForAnEndpointThatIsDown"},
-			edits:     []edit{{"ClientCommandsTest.java", `"alarm disarm"`, `"disarm NOSPACE --target="`}},
-		},
-		{
-			scope:     scope{"0.6.0", agentTests},
-			checklist: "Any other change of it takes up to a second",
-			tests:     []string{"WrittenSettingsTest.aCommentInAnotherEncodingKeepsNoRemovedTokenValid"},
-			edits:     []edit{{"WrittenSettingsTest.java", `tokens.look();`, `tokens.look(); tokens.look();`}},
-		},
-		{
 			scope:     scope{"0.7.0", serverTests},
 			checklist: "`kvorum del --dry-run` succeeds with a warning",
 			tests:     []string{"UndoCommandTest.permissionForThePrefixSufficesAndTheSourceGetsNoCredentials"},

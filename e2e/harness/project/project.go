@@ -10,12 +10,12 @@ import (
 
 // The last release, which the tests upgrade from and roll back to.
 const (
-	LastRelease = "af34a090"
-	LastVersion = "0.7.0"
+	LastRelease = "40735180"
+	LastVersion = "0.8.0"
 )
 
 // EarlierRelease is the release before the last one. Its kubectl plugin must still work.
-const EarlierRelease = "4fc8031f"
+const EarlierRelease = "af34a090"
 
 // Versions returns the version in the root pom.xml and the next minor version, which are the tags
 // of kubernetes/k8s/images.sh. It initializes variables, so it panics outside a checkout.

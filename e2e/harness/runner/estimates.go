@@ -12,7 +12,7 @@ func estimates() map[string]int {
 	seconds := map[string]int{
 		// Preparations.
 		"package": 150, "etcd": 150, "etcd-3.5": 90, "go-programs": 40, "kubernetes-programs": 90, "s3-server": 40, "storage-emulators": 60,
-		"images-" + lastRelease: 240, "plugin-" + sixthRelease: 120, "flux": 120,
+		"images-" + lastRelease: 240, "plugin-" + seventhRelease: 120, "flux": 120,
 		// Java tests and linters.
 		"mvnw-test": 660, "java-simulations": 150, "java-exhaustive": 1000,
 		"java-integration": 290, "java-store-processes": 240, "java-operator-processes": 380, "apiserver": 280,

@@ -35,15 +35,16 @@ var (
 )
 
 const (
-	lastRelease   = project.LastRelease
-	sixthRelease  = project.EarlierRelease
-	fifthRelease  = "f4fb4732"
-	fourthRelease = "2f309a73"
-	thirdRelease  = "d7a6619"
-	secondRelease = "6336d31"
-	firstRelease  = "6848120"
-	maven         = "../mvnw -B --no-transfer-progress"
-	seededMaven   = maven + ` -Dkvorum.seed="$SEED" -Draft.sim.first="$SEED"`
+	lastRelease    = project.LastRelease
+	seventhRelease = project.EarlierRelease
+	sixthRelease   = "4fc8031f"
+	fifthRelease   = "f4fb4732"
+	fourthRelease  = "2f309a73"
+	thirdRelease   = "d7a6619"
+	secondRelease  = "6336d31"
+	firstRelease   = "6848120"
+	maven          = "../mvnw -B --no-transfer-progress"
+	seededMaven    = maven + ` -Dkvorum.seed="$SEED" -Draft.sim.first="$SEED"`
 	// Without -v, Go does not report the tests that it skips.
 	goTest = "go test -count=1 -v -timeout 0 "
 	// With these options Maven writes no classes or jars, which other steps are using.
@@ -125,7 +126,7 @@ func newPlan(s settings) plan {
 			{name: "object-storage", run: "tools/backup/check.sh " + prebuilt, needs: []string{"package", "s3-server", "storage-emulators"}, requires: []requirement{curl, python}, cores: 0.5},
 		}, step{name: "object-storage-tls", run: "TLS=1 tools/backup/check.sh " + prebuilt, needs: []string{"package", "s3-server", "storage-emulators"}, cores: 0.5})},
 		{"upgrade", reliability, "data of earlier releases opens; members roll forward and back under load", []step{
-			upgrade(lastRelease), upgrade(sixthRelease), upgrade(fifthRelease), upgrade(fourthRelease), upgrade(thirdRelease), upgrade(secondRelease),
+			upgrade(lastRelease), upgrade(seventhRelease), upgrade(sixthRelease), upgrade(fifthRelease), upgrade(fourthRelease), upgrade(thirdRelease), upgrade(secondRelease),
 		}},
 		{"early-upgrades", extended, "the same for the first release", []step{upgrade(firstRelease)}},
 		{"space", reliability, "full volumes lose nothing, and are freed as the manual says; leases survive paused members; causes of slowness are named", []step{
@@ -253,7 +254,7 @@ func preparations(s settings) []step {
 		{name: "older-etcd", run: `[ -x "$PEERS_BIN/3.6/common.test" ] && [ -x "$PEERS_BIN/etcdctl34" ] || harness/peers/build.sh "$PEERS_BIN" older`},
 		{name: "etcd-3.5", run: `[ -x "$PEERS_BIN/3.5/etcdutl" ] || harness/peers/build.sh "$PEERS_BIN" 3.5`},
 		{name: "images-" + lastRelease, run: "kubernetes/k8s/release.sh " + lastRelease, after: built, requires: []requirement{history, gcc, jq}},
-		{name: "plugin-" + sixthRelease, run: "kubernetes/k8s/release.sh " + sixthRelease + " plugin", after: built, requires: []requirement{history}},
+		{name: "plugin-" + seventhRelease, run: "kubernetes/k8s/release.sh " + seventhRelease + " plugin", after: built, requires: []requirement{history}},
 		{name: "flux", run: "kubernetes/k8s/build.sh flux", needs: []string{"kubernetes-programs"}},
 	}
 	for _, release := range releases() {
@@ -268,7 +269,7 @@ func preparations(s settings) []step {
 }
 
 func releases() []string {
-	return []string{lastRelease, sixthRelease, fifthRelease, fourthRelease, thirdRelease, secondRelease, firstRelease}
+	return []string{lastRelease, seventhRelease, sixthRelease, fifthRelease, fourthRelease, thirdRelease, secondRelease, firstRelease}
 }
 
 func pick(s settings, short, long string) string {
@@ -343,7 +344,7 @@ func scenarioGroups(s settings) []step {
 				group.needs = append([]string{"images-" + lastRelease}, group.needs...)
 			}
 			if g.Name == "gitops" {
-				group.needs = append([]string{"images-" + lastRelease, "plugin-" + sixthRelease, "flux"}, group.needs...)
+				group.needs = append([]string{"images-" + lastRelease, "plugin-" + seventhRelease, "flux"}, group.needs...)
 			}
 			if g.Name == "sidecar" {
 				group.requires = append([]requirement{musl}, group.requires...)

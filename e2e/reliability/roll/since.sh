@@ -1,6 +1,6 @@
 #!/bin/bash
 # since.sh COMMIT PROGRAM: builds the release of a commit. PROGRAM has to open what it stores (stored_test.go), and members roll to PROGRAM and back
-# under load (run.py). The releases are af34a090, 4fc8031f, f4fb4732, 2f309a73, d7a6619, 6336d31, and 6848120, which says that it is etcd 3.6.
+# under load (run.py). The releases are 40735180, af34a090, 4fc8031f, f4fb4732, 2f309a73, d7a6619, 6336d31, and 6848120, which says that it is etcd 3.6.
 set -euo pipefail
 program=$(realpath "$2")
 cd "$(dirname "$0")"

@@ -5,7 +5,7 @@
   <artifactId>fabric8-example</artifactId>
   <version>1</version>
   <properties>
-    <kvorum.version>0.8.0</kvorum.version>
+    <kvorum.version>0.9.0</kvorum.version>
     <kvorum.repository>file:///opt/kvorum/maven</kvorum.repository>
     <fabric8.version>7.6.1</fabric8.version>
     <maven.compiler.release>17</maven.compiler.release>

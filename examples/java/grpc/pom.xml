@@ -5,7 +5,7 @@
   <artifactId>grpc-example</artifactId>
   <version>1</version>
   <properties>
-    <kvorum.version>0.8.0</kvorum.version>
+    <kvorum.version>0.9.0</kvorum.version>
     <kvorum.repository>file:///opt/kvorum/maven</kvorum.repository>
     <grpc.version>1.86.0</grpc.version>
     <protobuf.version>3.25.9</protobuf.version>

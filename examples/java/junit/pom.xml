@@ -5,7 +5,7 @@
   <artifactId>junit-example</artifactId>
   <version>1</version>
   <properties>
-    <kvorum.version>0.8.0</kvorum.version>
+    <kvorum.version>0.9.0</kvorum.version>
     <kvorum.repository>file:///opt/kvorum/maven</kvorum.repository>
     <junit.version>5.10.5</junit.version>
     <maven.compiler.release>17</maven.compiler.release>

@@ -5,7 +5,7 @@
   <artifactId>quarkus-example</artifactId>
   <version>1</version>
   <properties>
-    <kvorum.version>0.8.0</kvorum.version>
+    <kvorum.version>0.9.0</kvorum.version>
     <kvorum.repository>file:///opt/kvorum/maven</kvorum.repository>
     <!-- The REST client or Stork of the later LTS lines does not resolve. -->
     <quarkus.version>3.27.1</quarkus.version>

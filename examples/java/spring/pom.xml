@@ -5,7 +5,7 @@
   <artifactId>spring-example</artifactId>
   <version>1</version>
   <properties>
-    <kvorum.version>0.8.0</kvorum.version>
+    <kvorum.version>0.9.0</kvorum.version>
     <kvorum.repository>file:///opt/kvorum/maven</kvorum.repository>
     <spring-boot.version>4.2.1</spring-boot.version>
     <spring-cloud.version>2026.0.1</spring-cloud.version>

@@ -37,7 +37,9 @@ class ReleaseUpgradeTest {
     "0.6.0, 0.7.0",
     "0.7.0, 0.6.0",
     "0.7.0, 0.8.0",
-    "0.8.0, 0.7.0"
+    "0.8.0, 0.7.0",
+    "0.8.0, 0.9.0",
+    "0.9.0, 0.8.0"
   })
   void membersJobsAndAgentsGetTheNewImage(String from, String to) {
     Scene scene = scene(from, from, to);
@@ -59,6 +61,8 @@ class ReleaseUpgradeTest {
     "0.7.0, 0.5.0",
     "0.6.0, 0.8.0",
     "0.8.0, 0.6.0",
+    "0.7.0, 0.9.0",
+    "0.9.0, 0.7.0",
     "0.4.0, 0.0.1",
     "1.1.0, 1.4.0"
   })

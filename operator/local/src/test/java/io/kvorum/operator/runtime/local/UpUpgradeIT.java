@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** {@code kvorum up} on the directory of a release whose program has been replaced. */
 class UpUpgradeIT {
   private static final String OLD = "0.1.0-SNAPSHOT";
-  private static final String PREVIOUS = "0.7.0";
+  private static final String PREVIOUS = "0.8.0";
 
   @TempDir Path data;
   @AutoClose private final ReservedPorts ports = new ReservedPorts();
