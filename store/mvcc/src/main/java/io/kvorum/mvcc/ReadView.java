@@ -28,6 +28,14 @@ public interface ReadView extends AutoCloseable {
     return range(new RangeQuery(key, end, revision, 0, false)).records().iterator();
   }
 
+  /**
+   * Returns how many keys a scan of a range visits, in O(log n). The parameters are those of a {@link RangeQuery}.
+   *
+   * <p>Deleted keys count until a compaction has removed them from the index, and keys that are newer than this view may count. The result therefore
+   * differs between members, and must not decide how an entry is applied.
+   */
+  long indexedKeys(byte[] key, byte[] end);
+
   /** Newest live record of a key at this view's revision, or null. */
   Record get(byte[] key);
 

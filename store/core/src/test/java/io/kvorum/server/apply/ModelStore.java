@@ -341,6 +341,13 @@ public final class ModelStore implements MvccStore {
     }
 
     @Override
+    public long indexedKeys(byte[] key, byte[] end) {
+      synchronized (ModelStore.this) {
+        return within(key, end).size();
+      }
+    }
+
+    @Override
     public KeySizes sizes() {
       throw new UnsupportedOperationException("this model has no sizes");
     }

@@ -52,6 +52,32 @@ public final class IndexView {
     return new Counter(Math.min(revision, newest)).count(this, from, to);
   }
 
+  /** Returns the number of keys that a scan of a range visits. It looks only into the two edges of the range. */
+  public long indexedKeys(byte[] from, byte[] to) {
+    return isEmptyRange(from, to) ? 0 : indexedKeys(root, from, to);
+  }
+
+  private static long indexedKeys(Node node, byte[] from, byte[] to) {
+    if (from == null && to == null) {
+      return node.keys();
+    }
+    return switch (node) {
+      case StoredLeaf stored -> {
+        Leaf leaf = stored.read();
+        yield (to == null ? leaf.size() : leaf.lowerBound(to)) - (from == null ? 0 : leaf.lowerBound(from));
+      }
+      case Inner inner -> {
+        int first = from == null ? 0 : inner.childFor(from);
+        int last = to == null ? inner.size() - 1 : inner.childFor(to);
+        long sum = 0;
+        for (int i = first; i <= last; i++) {
+          sum += indexedKeys(inner.child(i), i == first ? from : null, i == last ? to : null);
+        }
+        yield sum;
+      }
+    };
+  }
+
   /** The sizes of the newest state that this index holds. */
   public KeySizes sizes() {
     return new IndexSizes(this);

@@ -26,6 +26,8 @@ final class Inner extends Node {
 
   private final long[] heads;
 
+  private volatile long keys;
+
   private Inner(Node[] children, byte[] separators, int[] ends, byte[][] apart, int shared, long[] heads) {
     this.children = children;
     this.separators = separators;
@@ -33,16 +35,19 @@ final class Inner extends Node {
     this.apart = apart;
     this.shared = shared;
     this.heads = heads;
+    long all = 0;
     long live = 0;
     long liveBytes = 0;
     long storedBytes = 0;
     long newest = 0;
     for (Node child : children) {
+      all += child.keys();
       live += child.live();
       liveBytes += child.liveBytes();
       storedBytes += child.storedBytes();
       newest = Math.max(newest, child.newest());
     }
+    keys = all;
     add(live, liveBytes, storedBytes, newest);
   }
 
@@ -76,6 +81,16 @@ final class Inner extends Node {
 
   int size() {
     return children.length;
+  }
+
+  @Override
+  long keys() {
+    return keys;
+  }
+
+  /** Counts a key that a leaf below has gained in place. Only the writer calls it. */
+  void keyAdded() {
+    keys = keys + 1;
   }
 
   Node child(int i) {

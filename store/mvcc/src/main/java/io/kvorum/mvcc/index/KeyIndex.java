@@ -121,6 +121,9 @@ public final class KeyIndex {
       Leaf.Sums after = edit.sums();
       for (int level = 0; level < height; level++) {
         path[level].add(after.live() - before.live(), after.liveBytes() - before.liveBytes(), after.storedBytes() - before.storedBytes(), after.newest());
+        if (position < 0) {
+          path[level].keyAdded();
+        }
       }
     }
     leaf = null;

@@ -13,6 +13,9 @@ abstract sealed class Node permits StoredLeaf, Inner {
   private volatile long liveBytes;
   private volatile long live;
 
+  /** Keys in the subtree, whether they are live or deleted. */
+  abstract long keys();
+
   /** Live keys in the subtree. */
   final long live() {
     return live;

@@ -54,6 +54,11 @@ final class StoredLeaf extends Node {
     }
   }
 
+  @Override
+  long keys() {
+    return size;
+  }
+
   /** Estimates the heap of this leaf with its spilled revisions. */
   long heapBytes() {
     synchronized (slots.lock(lock)) {

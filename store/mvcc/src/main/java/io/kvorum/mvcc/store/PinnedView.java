@@ -53,6 +53,12 @@ final class PinnedView implements ReadView {
   }
 
   @Override
+  public long indexedKeys(byte[] key, byte[] end) {
+    KeyRange range = KeyRange.of(key, end);
+    return view.index().indexedKeys(range.from(), range.to());
+  }
+
+  @Override
   public Record get(byte[] key) {
     return reader.get(key, view.revision());
   }

@@ -32,6 +32,11 @@ final class IndexModel {
     return found;
   }
 
+  NavigableMap<byte[], List<Version>> within(byte[] from, byte[] to) {
+    NavigableMap<byte[], List<Version>> tail = from == null ? keys : keys.tailMap(from, true);
+    return to == null ? tail : tail.headMap(to, false);
+  }
+
   List<byte[]> live(byte[] from, byte[] to, long revision) {
     List<byte[]> live = new ArrayList<>();
     for (byte[] key : keys.keySet()) {

@@ -220,6 +220,12 @@ class KeyIndexModelTest {
         List<byte[]> live = expected.live(from, to, revision);
         assertThat(view.count(from, to, revision)).as("%s count at %s of %s", name, revision, newest).isEqualTo(live.size());
         compareSizes(view.sizes(), expected, from, to);
+        long indexed = IndexView.isEmptyRange(from, to) ? 0 : expected.within(from, to).size();
+        if (expected == model) {
+          assertThat(view.indexedKeys(from, to)).as(name).isEqualTo(indexed);
+        } else {
+          assertThat(view.indexedKeys(from, to)).as("%s, an older view", name).isGreaterThanOrEqualTo(indexed);
+        }
         Scan scan = view.scan(from, to);
         for (byte[] key : live) {
           assertThat(scan.nextLive(revision, cursor)).as(name).isTrue();

@@ -18,6 +18,7 @@ final class TreeInvariants {
     TreeInvariants invariants = new TreeInvariants();
     invariants.walk(view.root(), view.height(), null, null);
     assertThat(view.live()).isEqualTo(view.root().live());
+    assertThat(view.indexedKeys(null, null)).isEqualTo(invariants.keys);
     return invariants.keys;
   }
 
