@@ -1,8 +1,6 @@
 package io.kvorum.server.apply;
 
-import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.client.EtcdError;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.protocol.internal.LogRequest;
@@ -44,9 +42,6 @@ public final class Machine implements StateMachine {
 
   /** When the responses of a batch take more heap than this, the batch ends early so that they can be sent. */
   private static final long OUTCOME_BYTES_MAX = 4L << 20;
-
-  /** A request may be nested one level deeper in its entry than protobuf's default of 100 allows; what a member accepted, every member must be able to read. */
-  private static final int NESTING_MAX = 1_000;
 
   /**
    * What the state consists of.
@@ -239,10 +234,7 @@ public final class Machine implements StateMachine {
 
   private static LogRequest parse(Entry entry) {
     try {
-      CodedInputStream in = UnsafeByteOperations.unsafeWrap(entry.data()).newCodedInput();
-      in.enableAliasing(true);
-      in.setRecursionLimit(NESTING_MAX);
-      return LogRequest.parseFrom(in);
+      return LogRequests.parse(entry.data());
     } catch (IOException damaged) {
       throw new EntryException(entry.index(), "cannot decode its request", damaged);
     }

@@ -1,14 +1,12 @@
 package io.kvorum.server.lease;
 
 import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
-import io.kvorum.protocol.etcdserverpb.LeaseGrantRequest;
 import io.kvorum.protocol.internal.LogRequest;
-import io.kvorum.protocol.internal.PutWithLease;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryType;
 import io.kvorum.raft.ProposalGuard;
+import io.kvorum.server.apply.LogRequests;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -64,8 +62,8 @@ final class LeaseReuseGuard implements ProposalGuard {
     forgetUpTo(appliedIndex);
     LogRequest request;
     try {
-      request = LogRequest.parseFrom(decision);
-    } catch (InvalidProtocolBufferException impossible) {
+      request = LogRequests.parse(decision);
+    } catch (IOException impossible) {
       throw new IllegalStateException("the leader's own request cannot be read", impossible);
     }
     List<Long> expired =
@@ -94,21 +92,18 @@ final class LeaseReuseGuard implements ProposalGuard {
     }
   }
 
-  /** Returns 0 unless the request grants a lease. It skips keys and values without copying them. */
+  /** Returns 0 unless the request grants a lease. Other requests are not parsed. */
   private static long grantedId(byte[] request) {
     CodedInputStream in = CodedInputStream.newInstance(request);
-    int grantField = LogRequest.LEASE_GRANT_FIELD_NUMBER;
     try {
       for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
         int field = WireFormat.getTagFieldNumber(tag);
-        if (field == grantField) {
-          return LeaseGrantRequest.parseFrom(in.readBytes()).getID();
+        if (field == LogRequest.LEASE_GRANT_FIELD_NUMBER) {
+          return LogRequests.parse(request).getLeaseGrant().getID();
         } else if (field == LogRequest.PUT_WITH_LEASE_FIELD_NUMBER) {
-          in.pushLimit(in.readRawVarint32());
-          grantField = PutWithLease.GRANT_FIELD_NUMBER;
-        } else {
-          in.skipField(tag);
+          return LogRequests.parse(request).getPutWithLease().getGrant().getID();
         }
+        in.skipField(tag);
       }
       return 0;
     } catch (IOException unreadable) {

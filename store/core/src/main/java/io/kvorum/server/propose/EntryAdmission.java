@@ -1,13 +1,12 @@
 package io.kvorum.server.propose;
 
-import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.mvcc.DiskSpace;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryType;
 import io.kvorum.raft.node.DiskRoom;
+import io.kvorum.server.apply.LogRequests;
 import io.kvorum.server.apply.PutCost;
 import java.io.IOException;
 import java.util.List;
@@ -158,15 +157,13 @@ public final class EntryAdmission implements DiskRoom {
     long deletedKeys = 0;
     for (byte[] data : requests) {
       try {
-        CodedInputStream in = UnsafeByteOperations.unsafeWrap(data).newCodedInput();
-        in.enableAliasing(true);
-        LogRequest.Builder request = LogRequest.newBuilder().mergeFrom(in);
+        LogRequest.Builder request = LogRequests.parse(data).toBuilder();
         // The request may disarm the alarm.
         storesPuts |= request.hasAlarm();
         dataBytes += storesPuts ? PutCost.of(request) : 0;
         deletedKeys += countsDeletes ? deletes.deletedKeys(request) : 0;
       } catch (IOException | RuntimeException unreadable) {
-        // Deep nesting or a damaged store must not stop Raft here. Apply reports what is wrong.
+        // A damaged entry or store must not stop Raft here. Apply reports what is wrong.
         dataBytes += data.length;
       }
     }

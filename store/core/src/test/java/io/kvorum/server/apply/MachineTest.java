@@ -38,6 +38,7 @@ import io.kvorum.raft.Membership;
 import io.kvorum.raft.MembershipChange;
 import io.kvorum.raft.SnapshotMeta;
 import io.kvorum.server.base.FeatureLevel;
+import io.kvorum.server.kv.WireRequests;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -215,12 +216,18 @@ class MachineTest {
 
   @Test
   void aTransactionNestedAsDeepAsTheGrpcParserAllowsCanBeApplied() throws IOException {
-    TxnRequest txn = TxnRequest.newBuilder().addSuccess(Requests.op(put("a", "1"))).build();
-    for (int depth = 0; depth < 48; depth++) {
-      txn = TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestTxn(txn)).build();
-    }
-    log.call(log(TxnRequest.parseFrom(txn.toByteArray()).toBuilder()));
+    log.apply(log(WireRequests.nested(499, Requests.op(put("a", "1")).build()).toBuilder()).build().toByteArray());
     assertThat(store.revision()).isEqualTo(2);
+  }
+
+  @Test
+  void aStoredRequestWithAClientsUnknownFieldsIsAppliedWithoutThem() throws IOException {
+    for (var unknown : List.of(WireRequests.groups(1_000), WireRequests.unknownFields(350_000))) {
+      byte[] entry = WireRequests.field(LogRequest.PUT_FIELD_NUMBER, put("a", "1").build().toByteString().concat(unknown)).toByteArray();
+      assertThat(LogRequests.parse(entry)).isEqualTo(log(put("a", "1")).build());
+      log.apply(entry);
+    }
+    assertThat(store.revision()).isEqualTo(3);
   }
 
   @Test

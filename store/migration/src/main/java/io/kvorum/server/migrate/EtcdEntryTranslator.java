@@ -1,6 +1,5 @@
 package io.kvorum.server.migrate;
 
-import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
@@ -15,6 +14,7 @@ import io.kvorum.raft.EntryType;
 import io.kvorum.raft.MembershipChange;
 import io.kvorum.server.apply.AuthRules;
 import io.kvorum.server.apply.LeaseState;
+import io.kvorum.server.apply.LogRequests;
 import io.kvorum.server.apply.RequestKind;
 import java.io.IOException;
 import java.util.List;
@@ -41,7 +41,6 @@ final class EtcdEntryTranslator {
   /** Kvorum's own fields of {@link LogRequest} begin here. */
   private static final int FIRST_OWN_FIELD = 2000;
 
-  private static final int NESTING_MAX = 1_000;
   private static final Pattern V2_ATTRIBUTES =
       Pattern.compile("/0/members/([0-9a-f]{1,16})/attributes");
 
@@ -113,9 +112,7 @@ final class EtcdEntryTranslator {
     if (WITHOUT_EFFECT.containsAll(kinds)) {
       return Optional.empty();
     }
-    CodedInputStream in = entry.data().newCodedInput();
-    in.setRecursionLimit(NESTING_MAX);
-    LogRequest parsed = LogRequest.parseFrom(in);
+    LogRequest parsed = LogRequests.parse(entry.data().toByteArray());
     int kind = kinds.getFirst();
     if (kinds.size() > 1 || kind >= FIRST_OWN_FIELD || parsed.getUnknownFields().hasField(kind)) {
       throw refused(entry, "is a request of an unknown version of etcd, with the fields " + kinds);

@@ -11,6 +11,9 @@ package io.kvorum.server.base;
  * @param watchProgressMillis interval of progress notifications
  */
 public record Limits(int maxRequestBytes, int maxTxnOps, int heartbeatMillis, int electionMillis, long quotaBytes, long watchProgressMillis) {
+  /** How deeply the fields of a request may be nested. Each nested transaction is two levels. */
+  public static final int NESTING_MAX = 1_000;
+
   private static final int MESSAGE_OVERHEAD_BYTES = 512 << 10;
 
   /** Server-side limit of one request: 5 s + 2 election timeouts. */

@@ -74,6 +74,18 @@ class ArchitectureTest {
         .check(CLASSES);
   }
 
+  /** A second parser has other limits, and one day fails on an entry that the first one reads. */
+  @Test
+  void log_entries_have_one_parser() {
+    assertThat(
+            CLASSES.stream()
+                .filter(type -> !type.getPackageName().startsWith("io.kvorum.protocol"))
+                .flatMap(type -> type.getAccessesFromSelf().stream())
+                .filter(access -> (access.getTargetOwner().getName() + "." + access.getName()).matches(".*[.]LogRequest([$]Builder)?[.](parse.*|mergeFrom)"))
+                .map(access -> access.getOriginOwner().getSimpleName()))
+        .containsOnly("LogRequests");
+  }
+
   @Test
   void packages_know_each_other_in_one_direction() {
     slices().matching("io.kvorum.(**)").should().beFreeOfCycles().check(CLASSES);

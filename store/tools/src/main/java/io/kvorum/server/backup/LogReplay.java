@@ -1,6 +1,5 @@
 package io.kvorum.server.backup;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.protocol.internal.LogRequest;
 import io.kvorum.protocol.internal.MachineState;
@@ -9,6 +8,7 @@ import io.kvorum.raft.Entry;
 import io.kvorum.raft.MembershipChange;
 import io.kvorum.raft.SnapshotMeta;
 import io.kvorum.server.apply.Alarms;
+import io.kvorum.server.apply.LogRequests;
 import io.kvorum.server.apply.Machine;
 import io.kvorum.server.apply.StandbyState;
 import io.kvorum.server.apply.WaitingCalls;
@@ -97,13 +97,14 @@ final class LogReplay {
 
   /** One entry of a standby or of expired leases holds many revisions. This cuts off those behind the target. */
   private Entry upToTarget(Entry entry) {
-    LogRequest request;
-    try {
-      request = LogRequest.parseFrom(entry.data());
-    } catch (InvalidProtocolBufferException deeplyNested) {
+    if (!(target instanceof Target.AtRevision at)) {
       return entry;
     }
-    if (!(target instanceof Target.AtRevision at)) {
+    LogRequest request;
+    try {
+      request = LogRequests.parse(entry.data());
+    } catch (IOException damaged) {
+      // The state machine reports it.
       return entry;
     }
     LogRequest.Builder cut = request.toBuilder();

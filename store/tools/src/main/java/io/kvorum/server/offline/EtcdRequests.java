@@ -1,24 +1,19 @@
 package io.kvorum.server.offline;
 
-import com.google.protobuf.CodedInputStream;
 import io.kvorum.protocol.etcdserverpb.LeaseRevokeRequest;
 import io.kvorum.protocol.internal.LogRequest;
+import io.kvorum.server.apply.LogRequests;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
 /** What an entry of the log would be in etcd's. */
 final class EtcdRequests {
-  /** As deep as any entry may be nested. */
-  private static final int NESTING_MAX = 1_000;
-
   private EtcdRequests() {}
 
   static Optional<LogRequest> parse(byte[] data) {
     try {
-      CodedInputStream in = CodedInputStream.newInstance(data);
-      in.setRecursionLimit(NESTING_MAX);
-      return Optional.of(LogRequest.parseFrom(in));
+      return Optional.of(LogRequests.parse(data));
     } catch (IOException unknown) {
       return Optional.empty();
     }

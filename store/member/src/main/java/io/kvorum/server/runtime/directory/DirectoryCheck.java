@@ -1,6 +1,5 @@
 package io.kvorum.server.runtime.directory;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.StoreCorruptException;
 import io.kvorum.mvcc.segment.ReadOnlyRevisionLog;
@@ -18,6 +17,7 @@ import io.kvorum.raft.log.LogVolume;
 import io.kvorum.raft.log.ReadOnlyLog;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.raft.log.StateCopyOptions;
+import io.kvorum.server.apply.LogRequests;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.GenesisFile;
 import io.kvorum.server.cluster.History;
@@ -254,8 +254,8 @@ public final class DirectoryCheck {
     try {
       return entry.data().length > ANNOUNCEMENT_BYTES_MAX
           ? LogRequest.getDefaultInstance()
-          : LogRequest.parseFrom(entry.data());
-    } catch (InvalidProtocolBufferException noRequest) {
+          : LogRequests.parse(entry.data());
+    } catch (IOException noRequest) {
       return LogRequest.getDefaultInstance();
     }
   }
