@@ -264,7 +264,7 @@ public final class KvService {
       return;
     }
     Caller caller = access.caller();
-    if (sharesEnforced.getAsBoolean() && !scansFit(caller, request, observer)) {
+    if (!scansFit(caller, request, observer)) {
       return;
     }
     switch (TxnKind.of(request)) {
@@ -283,7 +283,7 @@ public final class KvService {
       return true;
     }
     try (ReadView view = store.view()) {
-      Status status = scans.check(view, caller.name());
+      Status status = scans.check(view, caller.name(), sharesEnforced.getAsBoolean());
       if (!status.isOk()) {
         Reply.fail(observer, status.asRuntimeException());
       }
@@ -326,9 +326,10 @@ public final class KvService {
   private void readTxn(Caller caller, TxnRequest request, StreamObserver<TxnResponse> observer, boolean mayWait, boolean onDisk) {
     long began = System.nanoTime();
     try (ReadView view = store.view(); ResponseBudget.Reservation memory = responses.open()) {
-      KeyReader reader = new ViewReader(view, onDisk);
-      TxnPath path = TxnPath.of(reader, request);
+      // The comparisons can be long scans, so a caller without permission does not start them.
       EtcdError refusal = access.readTxn(caller, request);
+      KeyReader reader = new ViewReader(view, onDisk);
+      TxnPath path = refusal == null ? TxnPath.of(reader, request) : null;
       if (refusal == null) {
         refusal = path.refusal(reader, NO_LEASES, view.compactRevision());
       }

@@ -2,7 +2,7 @@ package io.kvorum.server.kv;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
-import io.kvorum.mvcc.RangeQuery;
+import io.kvorum.mvcc.KeySpan;
 import io.kvorum.mvcc.ReadView;
 import io.kvorum.protocol.etcdserverpb.Compare;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
@@ -13,22 +13,49 @@ import io.kvorum.server.apply.Selection;
 import io.kvorum.server.share.Client;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.PriorityQueue;
 
 /**
  * Finds a transaction that scans the same keys many times. Neither its size nor that of its
- * response bounds that work, and all other writes wait while it is applied. Both branches count,
- * because choosing one is already a scan. Counting the keys of a range does not read them.
+ * response bounds that work, and all other writes wait while it is applied.
+ *
+ * <ol>
+ *   <li>Only so many ranges may overlap. This bounds the work for keys that other requests put
+ *       between this check and the apply step.
+ *   <li>The scans may cost a few passes over their distinct keys, and a fixed amount more. A scan
+ *       also visits deleted keys and the transaction's own puts, and it pays for values that it
+ *       compares. Both branches count, because choosing one is already a scan.
+ * </ol>
+ *
+ * <p>The index has the size of each range, so the check itself scans nothing.
  */
 final class RepeatedScans {
+  static final int OVERLAP_MAX = 1_024;
   static final int PASSES_MAX = 4;
-  static final long EXTRA_KEYS_MAX = 100_000;
+  static final long EXTRA_KEYS_MAX = 10_000_000;
+  static final long EXTRA_KEYS_WITH_SHARES = 100_000;
 
-  private static final byte[] ALL_KEYS = {0};
+  /** Comparing so many bytes of values takes about as long as visiting one key. */
+  static final int VALUE_BYTES_PER_KEY = 1_024;
 
-  /** The limit of each query is the most keys that it visits. */
-  private final List<RangeQuery> scans = new ArrayList<>();
+  private static final long ALL_KEYS = Long.MAX_VALUE;
+  private static final Comparator<ByteString> KEY_ORDER =
+      ByteString.unsignedLexicographicalComparator();
+
+  /**
+   * One pass over a range.
+   *
+   * @param liveKeysMax the number of live keys after which it stops
+   */
+  private record Scan(KeySpan span, long liveKeysMax, boolean comparesValues) {}
+
+  private final List<Scan> scans = new ArrayList<>();
+  private List<ByteString> putKeys = new ArrayList<>();
+  private long putBytes;
+  private boolean deletes;
 
   RepeatedScans(TxnRequest txn) {
     add(txn);
@@ -36,84 +63,146 @@ final class RepeatedScans {
 
   private void add(TxnRequest txn) {
     for (Compare compare : txn.getCompareList()) {
-      add(compare.getKey(), compare.getRangeEnd(), 0, Long.MAX_VALUE);
+      boolean values = compare.getTarget() == Compare.CompareTarget.VALUE;
+      add(compare.getKey(), compare.getRangeEnd(), ALL_KEYS, values);
     }
     txn.getSuccessList().forEach(this::add);
     txn.getFailureList().forEach(this::add);
   }
 
   private void add(RequestOp op) {
-    if (op.hasRequestTxn()) {
-      add(op.getRequestTxn());
-    } else if (op.hasRequestDeleteRange()) {
-      DeleteRangeRequest delete = op.getRequestDeleteRange();
-      add(delete.getKey(), delete.getRangeEnd(), 0, Long.MAX_VALUE);
-    } else if (op.hasRequestRange() && !op.getRequestRange().getCountOnly()) {
-      RangeRequest range = op.getRequestRange();
-      boolean stops = range.getLimit() > 0 && !Selection.visitsAllKeys(range);
-      add(
-          range.getKey(),
-          range.getRangeEnd(),
-          range.getRevision(),
-          stops ? range.getLimit() : Long.MAX_VALUE);
+    switch (op.getRequestCase()) {
+      case REQUEST_TXN -> add(op.getRequestTxn());
+      case REQUEST_RANGE -> add(op.getRequestRange());
+      case REQUEST_DELETE_RANGE -> {
+        DeleteRangeRequest delete = op.getRequestDeleteRange();
+        add(delete.getKey(), delete.getRangeEnd(), ALL_KEYS, false);
+        deletes = true;
+      }
+      case REQUEST_PUT -> {
+        putKeys.add(op.getRequestPut().getKey());
+        putBytes += op.getRequestPut().getValue().size();
+      }
+      case REQUEST_NOT_SET -> {}
     }
   }
 
-  private void add(ByteString key, ByteString end, long revision, long keysMax) {
-    if (!end.isEmpty()) {
-      scans.add(new RangeQuery(key.toByteArray(), end.toByteArray(), revision, keysMax, true));
+  private void add(RangeRequest range) {
+    // The index has sums only for the present, so the count at an older revision can be a scan.
+    boolean present = range.getRevision() <= 0;
+    if (range.getCountOnly() && present) {
+      return;
+    }
+    boolean stops = present && range.getLimit() > 0 && !Selection.visitsAllKeys(range);
+    boolean values = range.getSortTarget() == RangeRequest.SortTarget.VALUE;
+    add(range.getKey(), range.getRangeEnd(), stops ? range.getLimit() : ALL_KEYS, values);
+  }
+
+  private void add(ByteString key, ByteString end, long liveKeysMax, boolean comparesValues) {
+    if (!end.isEmpty() || comparesValues) {
+      KeySpan span = KeySpan.ofRequest(key.toByteArray(), end.toByteArray());
+      if (!span.isEmpty()) {
+        scans.add(new Scan(span, liveKeysMax, comparesValues));
+      }
     }
   }
 
-  /** Whether the transaction has enough ranges to exceed the limit. */
+  /** Whether the transaction has enough ranges to exceed a limit. */
   boolean needsCheck() {
     return scans.size() > PASSES_MAX;
   }
 
-  /** Returns OK, or the error for the user, whose name is empty without authentication. */
-  Status check(ReadView view, String user) {
-    long distinct = distinctKeys(view);
-    long visited = 0;
-    for (RangeQuery scan : scans) {
-      // Reading a revision that does not exist fails later, with etcd's error.
-      long revision = scan.revision();
-      boolean exists = revision >= view.compactRevision() && revision <= view.revision();
-      long keys = count(view, scan.key(), scan.end(), exists ? revision : 0);
-      distinct = Math.max(distinct, keys);
-      visited += Math.min(keys, scan.limit());
+  /**
+   * Returns OK, or the error for the user.
+   *
+   * @param user is empty without authentication
+   * @param shares whether clients are held to their shares, which allows less
+   */
+  Status check(ReadView view, String user, boolean shares) {
+    if (overlapsTooOften()) {
+      return refusal(
+          "kvorum: transaction scans too much: more than "
+              + OVERLAP_MAX
+              + " of its ranges and comparisons of values cover the same key");
     }
-    long limit = PASSES_MAX * distinct + EXTRA_KEYS_MAX;
+    // Both branches may put the same key.
+    putKeys = putKeys.stream().distinct().sorted(KEY_ORDER).toList();
+    long onePass = 0;
+    for (KeySpan span : union(scans)) {
+      onePass += keys(view, new Scan(span, ALL_KEYS, false));
+    }
+    for (KeySpan span : union(scans.stream().filter(Scan::comparesValues).toList())) {
+      onePass += values(view, span);
+    }
+    long limit = PASSES_MAX * onePass + (shares ? EXTRA_KEYS_WITH_SHARES : EXTRA_KEYS_MAX);
+    long visited = 0;
+    for (Scan scan : scans) {
+      visited += keys(view, scan) + (scan.comparesValues() ? values(view, scan.span()) : 0);
+    }
     if (visited <= limit) {
       return Status.OK;
     }
-    return Status.RESOURCE_EXHAUSTED.withDescription(
-        "kvorum: share exceeded: "
+    return refusal(
+        (shares ? "kvorum: share exceeded: " : "kvorum: transaction scans too much: ")
             + (user.isEmpty() ? "a client" : Client.ofUser(user).describe())
             + " may scan at most "
             + limit
             + " keys in this transaction, but its overlapping ranges have "
             + visited
-            + "; use fewer ranges, or several transactions");
+            + ", including deleted keys that are not compacted yet");
   }
 
-  private long distinctKeys(ReadView view) {
-    scans.sort(Comparator.comparing(RangeQuery::key, Arrays::compareUnsigned));
-    long keys = 0;
-    byte[] countedUpTo = {};
-    for (RangeQuery scan : scans) {
-      byte[] from = Arrays.compareUnsigned(scan.key(), countedUpTo) > 0 ? scan.key() : countedUpTo;
-      if (Arrays.equals(scan.end(), ALL_KEYS)) {
-        return keys + count(view, from, ALL_KEYS, 0);
+  private static Status refusal(String reason) {
+    return Status.RESOURCE_EXHAUSTED.withDescription(
+        reason + "; use fewer ranges, or several transactions");
+  }
+
+  private boolean overlapsTooOften() {
+    scans.sort(Comparator.comparing(scan -> scan.span().from(), Arrays::compareUnsigned));
+    var open =
+        new PriorityQueue<KeySpan>(
+            Comparator.comparing(KeySpan::to, Comparator.nullsLast(Arrays::compareUnsigned)));
+    for (Scan scan : scans) {
+      while (!open.isEmpty() && !open.peek().contains(scan.span().from())) {
+        open.remove();
       }
-      if (Arrays.compareUnsigned(from, scan.end()) < 0) {
-        keys += count(view, from, scan.end(), 0);
-        countedUpTo = scan.end();
+      open.add(scan.span());
+      if (open.size() > OVERLAP_MAX) {
+        return true;
       }
     }
-    return keys;
+    return false;
   }
 
-  private static long count(ReadView view, byte[] key, byte[] end, long revision) {
-    return view.range(new RangeQuery(key, end, revision, 0, true)).count();
+  private static List<KeySpan> union(List<Scan> overlapping) {
+    return KeySpan.union(overlapping.stream().map(Scan::span).toList());
+  }
+
+  /** Returns the most keys that a scan visits. */
+  private long keys(ReadView view, Scan scan) {
+    KeySpan span = scan.span();
+    long ownPuts = ownPuts(span);
+    long keys = view.indexedKeys(span.from(), span.rangeEnd()) + ownPuts;
+    // After a delete of this transaction, a page may have to pass every key.
+    if (scan.liveKeysMax() == ALL_KEYS || deletes) {
+      return keys;
+    }
+    long live = view.sizes().of(span.from(), span.to()).keys() + ownPuts;
+    return keys - Math.max(0, live - scan.liveKeysMax());
+  }
+
+  /** Returns what comparing the values of a range costs, in keys. */
+  private long values(ReadView view, KeySpan span) {
+    long storedBytes = view.sizes().of(span.from(), span.to()).liveBytes();
+    return (storedBytes + (ownPuts(span) > 0 ? putBytes : 0)) / VALUE_BYTES_PER_KEY;
+  }
+
+  private int ownPuts(KeySpan span) {
+    return (span.to() == null ? putKeys.size() : putsBefore(span.to())) - putsBefore(span.from());
+  }
+
+  private int putsBefore(byte[] key) {
+    int found = Collections.binarySearch(putKeys, ByteString.copyFrom(key), KEY_ORDER);
+    return found < 0 ? -found - 1 : found;
   }
 }

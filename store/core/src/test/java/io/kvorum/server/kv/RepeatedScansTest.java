@@ -13,6 +13,7 @@ import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.store.VersionedStore;
+import io.kvorum.protocol.etcdserverpb.CompactionRequest;
 import io.kvorum.protocol.etcdserverpb.Compare;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RepeatedScansTest {
   private static final int KEYS = 1_000;
   private static final int PASSES =
-      (int) (RepeatedScans.PASSES_MAX + RepeatedScans.EXTRA_KEYS_MAX / KEYS);
+      (int) (RepeatedScans.PASSES_MAX + RepeatedScans.EXTRA_KEYS_WITH_SHARES / KEYS);
 
   private MvccStore store;
   private KvServer server;
@@ -59,7 +60,7 @@ class RepeatedScansTest {
 
   private Status check(TxnRequest.Builder txn) {
     try (ReadView view = store.view()) {
-      return new RepeatedScans(txn.build()).check(view, "batch");
+      return new RepeatedScans(txn.build()).check(view, "batch", true);
     }
   }
 
@@ -69,7 +70,9 @@ class RepeatedScansTest {
         List.of(
             op(range("k", "\0")),
             op(range("k", "l").setLimit(1).setMaxModRevision(1)),
-            op(range("k", "l").setLimit(1).setSortTarget(RangeRequest.SortTarget.VALUE)),
+            op(range("k", "l").setLimit(1).setSortTarget(RangeRequest.SortTarget.MOD)),
+            op(range("k", "l").setCountOnly(true).setRevision(2)),
+            op(range("k", "l").setLimit(1).setRevision(2)),
             op(then().addFailure(op(delete("k", "l")))),
             op(then(op(range("k5", "l")), op(range("k", "k5")))),
             op(
@@ -93,18 +96,83 @@ class RepeatedScansTest {
   }
 
   @Test
-  void deletedKeysCountAtTheirRevision() {
+  void deletedKeysCountUntilTheyAreCompacted() {
     long before = store.revision();
-    var _ = server.kv().deleteRange(delete("k", "l").build());
-    assertThat(check(times(PASSES + 1, op(range("k", "l").setRevision(before)))).isOk()).isFalse();
-    assertThat(check(times(PASSES + 1, op(range("k", "l").setRevision(before + 9)))))
-        .isEqualTo(Status.OK);
+    long deleted = server.kv().deleteRange(delete("k", "l").build()).getHeader().getRevision();
+    var scans =
+        List.of(
+            op(range("k", "l").setRevision(before)),
+            op(range("k", "l").setLimit(1)),
+            op(delete("k", "l")));
+    for (RequestOp.Builder scan : scans) {
+      assertThat(check(times(PASSES, scan))).isEqualTo(Status.OK);
+      assertThat(check(times(PASSES + 1, scan)).getDescription()).contains("have 105000");
+    }
+    long later = server.kv().put(put("z", "").build()).getHeader().getRevision();
+    assertThat(later).isGreaterThan(deleted);
+    var _ =
+        server
+            .kv()
+            .compact(CompactionRequest.newBuilder().setRevision(later).setPhysical(true).build());
+    var _ = server.kv().put(put("z", "").build());
+    assertThat(check(times(PASSES + 1, scans.getLast()))).isEqualTo(Status.OK);
   }
 
   @Test
-  void withoutSharesNothingIsRefused() {
+  void theTransactionsOwnPutsCount() {
+    TxnRequest.Builder txn = times(PASSES, op(range("p", "q").setMaxModRevision(1)));
+    for (int i = 0; i < KEYS; i++) {
+      txn.addSuccess(op(put("p" + i, ""))).addSuccess(op(put("q" + i, "")));
+    }
+    assertThat(check(txn)).isEqualTo(Status.OK);
+    assertThat(check(txn.addSuccess(op(delete("p", "q")))).getDescription())
+        .contains("have 105000");
+  }
+
+  @Test
+  void aPageAfterTheTransactionsOwnDeleteVisitsAllKeys() {
+    TxnRequest.Builder txn = times(PASSES, op(range("k", "l").setLimit(1)));
+    assertThat(check(txn.addSuccess(0, op(delete("k", "l")))).getDescription())
+        .contains("have 105000");
+  }
+
+  @Test
+  void largeValuesCountWhenTheyAreCompared() {
+    var _ = server.kv().put(put("v", "x".repeat(KEYS * RepeatedScans.VALUE_BYTES_PER_KEY)).build());
+    var value = Compare.newBuilder().setKey(bytes("v")).setTarget(Compare.CompareTarget.VALUE);
+    var sorted = range("v", "w").setSortTarget(RangeRequest.SortTarget.VALUE).setKeysOnly(true);
+    for (RequestOp.Builder scan : List.of(op(then().addCompare(value)), op(sorted))) {
+      assertThat(check(times(PASSES - 1, scan))).isEqualTo(Status.OK);
+      assertThat(check(times(PASSES, scan)).isOk()).isFalse();
+    }
+  }
+
+  @Test
+  void rangesMayOverlapOnlySoOftenEvenIfTheyHaveNoKeysYet() {
+    RequestOp.Builder scan = op(delete("x", "y"));
+    assertThat(check(times(RepeatedScans.OVERLAP_MAX - 1, scan))).isEqualTo(Status.OK);
+    TxnRequest.Builder atTheLimit = times(RepeatedScans.OVERLAP_MAX, scan);
+    assertThat(check(atTheLimit.addSuccess(op(delete("y", "\0"))))).isEqualTo(Status.OK);
+    assertThat(check(atTheLimit.addSuccess(op(delete("x5", "x6")))).getDescription())
+        .contains("more than 1024 of its ranges");
+  }
+
+  @Test
+  void withoutSharesTheLimitIsTenMillionKeysMore() {
     TxnRequest txn = times(PASSES + 1, op(range("k", "l").setMaxModRevision(1))).build();
     assertThat(server.kv().txn(txn).getResponsesCount()).isEqualTo(PASSES + 1);
+    int passes = RepeatedScans.PASSES_MAX + 1_000;
+    TxnRequest.Builder tenThousandKeys = times(passes - 1, op(delete("k", "\0")));
+    for (int i = 0; i < 9 * KEYS; i++) {
+      tenThousandKeys.addSuccess(op(put("p" + i, "")));
+    }
+    try (ReadView view = store.view()) {
+      for (int scans = passes - 1; scans <= passes + 1; scans++) {
+        assertThat(new RepeatedScans(tenThousandKeys.build()).check(view, "", false).isOk())
+            .isEqualTo(scans <= passes);
+        tenThousandKeys.addSuccess(op(delete("k", "\0")));
+      }
+    }
   }
 
   @Test
