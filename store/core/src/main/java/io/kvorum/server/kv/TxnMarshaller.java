@@ -1,32 +1,31 @@
 package io.kvorum.server.kv;
 
 import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.ExtensionRegistryLite;
-import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.MessageLite;
+import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import com.google.protobuf.WireFormat;
 import io.grpc.MethodDescriptor.Marshaller;
-import io.grpc.protobuf.ProtoUtils;
 import io.kvorum.protocol.etcdserverpb.Compare;
+import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
-import io.kvorum.server.front.GrpcPort;
+import io.kvorum.server.front.AbridgingMarshaller;
 import io.kvorum.server.front.InboundBudget;
+import io.kvorum.server.front.RequestParser;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
+import java.util.Optional;
 import java.util.function.IntSupplier;
 
 /**
  * Parses a transaction, but only the start of a large one that has too many operations. Its objects
- * would take ten times its size in heap, which no budget counts, and would stall the event loop.
+ * would stall the event loop, and on a small heap it would get another error than etcd's.
  *
  * <p>The lists keep their lengths, for the error and the audit log. Their rest is a placeholder
  * without a key, so the transaction stays invalid even if the limit is raised before it is checked.
  */
-final class TxnMarshaller implements Marshaller<TxnRequest> {
+final class TxnMarshaller implements AbridgingMarshaller<TxnRequest> {
   static final int PARSED_OPERATIONS = 16;
 
   private static final int COMPARE =
@@ -38,9 +37,10 @@ final class TxnMarshaller implements Marshaller<TxnRequest> {
   private static final RequestOp PLACEHOLDER =
       RequestOp.newBuilder().setRequestPut(PutRequest.getDefaultInstance()).build();
 
-  private final Marshaller<TxnRequest> whole =
-      ProtoUtils.marshallerWithRecursionLimit(
-          TxnRequest.getDefaultInstance(), GrpcPort.NESTING_MAX);
+  /** An operation with more objects than these is a nested transaction, and is not parsed. */
+  private static final int OPERATION_OBJECTS_MAX = 16;
+
+  private final Marshaller<TxnRequest> whole = KVGrpc.getTxnMethod().getRequestMarshaller();
   private final IntSupplier operationsMax;
 
   TxnMarshaller(IntSupplier operationsMax) {
@@ -52,25 +52,27 @@ final class TxnMarshaller implements Marshaller<TxnRequest> {
     return whole.stream(txn);
   }
 
+  /** Only callers in this process get here. They hand over the object. */
   @Override
   public TxnRequest parse(InputStream message) {
-    try {
-      if (message.markSupported() && message.available() >= InboundBudget.LARGE_BYTES) {
-        message.mark(Integer.MAX_VALUE);
-        try {
-          if (hasTooMany(CodedInputStream.newInstance(message))) {
-            message.reset();
-            return shortened(CodedInputStream.newInstance(message));
-          }
-        } catch (InvalidProtocolBufferException malformed) {
-          // The ordinary parser reports it.
-        }
-        message.reset();
-      }
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
-    }
     return whole.parse(message);
+  }
+
+  @Override
+  public Class<TxnRequest> getMessageClass() {
+    return TxnRequest.class;
+  }
+
+  @Override
+  public TxnRequest getMessagePrototype() {
+    return TxnRequest.getDefaultInstance();
+  }
+
+  @Override
+  public Optional<TxnRequest> abridge(byte[] encoded) throws IOException {
+    return encoded.length >= InboundBudget.LARGE_BYTES && hasTooMany(RequestParser.input(encoded))
+        ? Optional.of(shortened(RequestParser.input(encoded)))
+        : Optional.empty();
   }
 
   private boolean hasTooMany(CodedInputStream in) throws IOException {
@@ -101,10 +103,14 @@ final class TxnMarshaller implements Marshaller<TxnRequest> {
     return txn.build();
   }
 
-  private static <T extends MessageLite> T next(
+  private static <T extends Message> T next(
       CodedInputStream in, int index, Parser<T> parser, T placeholder) throws IOException {
     if (index < PARSED_OPERATIONS) {
-      return in.readMessage(parser, ExtensionRegistryLite.getEmptyRegistry());
+      byte[] encoded = in.readByteArray();
+      long heapBytes = RequestParser.heapBytes(encoded, placeholder.getDescriptorForType());
+      return heapBytes <= OPERATION_OBJECTS_MAX * RequestParser.OBJECT_BYTES
+          ? RequestParser.parse(encoded, parser)
+          : placeholder;
     }
     in.skipRawBytes(in.readRawVarint32());
     return placeholder;

@@ -5,11 +5,13 @@ import static io.kvorum.server.apply.Requests.put;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grpc.StatusRuntimeException;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
-import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -24,19 +26,26 @@ class TxnMarshallerTest {
     return txn.build();
   }
 
-  private static TxnRequest parse(byte[] bytes) {
-    return new TxnMarshaller(() -> LIMIT).parse(new ByteArrayInputStream(bytes));
+  private static Optional<TxnRequest> abridge(byte[] bytes) throws IOException {
+    return new TxnMarshaller(() -> LIMIT).abridge(bytes);
   }
 
   @Test
-  void aLargeTransactionAtTheLimitIsWhole() {
-    assertThat(parse(puts(LIMIT, LIMIT).toByteArray())).isEqualTo(puts(LIMIT, LIMIT));
+  void aLargeTransactionAtTheLimitIsWhole() throws IOException {
+    assertThat(abridge(puts(LIMIT, LIMIT).toByteArray())).isEmpty();
   }
 
   @Test
-  void oneAboveTheLimitKeepsItsStartAndItsLengthAndCanNeverRun() {
+  void aNestedTransactionAtTheStartOfAnInvalidOneIsNotParsed() throws IOException {
+    TxnRequest inner = WireRequests.tree(Collections.nCopies(10_000, op(put("k", "")).build()));
+    TxnRequest sent = puts(0, LIMIT + 1).toBuilder().addSuccess(op(inner.toBuilder())).build();
+    assertThat(abridge(sent.toByteArray()).orElseThrow().getSuccess(0).hasRequestTxn()).isFalse();
+  }
+
+  @Test
+  void oneAboveTheLimitKeepsItsStartAndItsLengthAndCanNeverRun() throws IOException {
     TxnRequest sent = puts(2, LIMIT + 1);
-    TxnRequest parsed = parse(sent.toByteArray());
+    TxnRequest parsed = abridge(sent.toByteArray()).orElseThrow();
     assertThat(parsed.getSuccessList()).isEqualTo(sent.getSuccessList());
     assertThat(parsed.getFailureList()).hasSize(LIMIT + 1).startsWith(sent.getFailure(0));
     assertThat(Set.copyOf(parsed.getFailureList())).hasSize(TxnMarshaller.PARSED_OPERATIONS + 1);
@@ -48,9 +57,9 @@ class TxnMarshallerTest {
   void aTruncatedTransactionIsMalformed() {
     for (int operations : new int[] {LIMIT, 2 * LIMIT}) {
       byte[] bytes = puts(operations, 0).toByteArray();
-      assertThatThrownBy(() -> parse(Arrays.copyOf(bytes, bytes.length - 1)))
-          .isInstanceOf(StatusRuntimeException.class)
-          .hasMessageContaining("Invalid protobuf");
+      assertThatThrownBy(() -> abridge(Arrays.copyOf(bytes, bytes.length - 1)))
+          .isInstanceOf(InvalidProtocolBufferException.class)
+          .hasMessageContaining("ended unexpectedly");
     }
   }
 }

@@ -20,9 +20,6 @@ import java.util.concurrent.TimeUnit;
  * failure names its address.
  */
 public final class GrpcPort implements AutoCloseable {
-  /** How deeply the messages of a request may be nested. Each nested transaction is two levels. */
-  public static final int NESTING_MAX = 1_000;
-
   private static final Log LOG = Log.of(GrpcPort.class);
   private static final int BACKLOG = 1_024;
 
@@ -127,6 +124,7 @@ public final class GrpcPort implements AutoCloseable {
     }
     services.forEach(service -> builder.addService(RequestReading.of(service, bounds.maxMessageBytes(), refusals)));
     interceptors.forEach(interceptor -> builder.intercept(UnknownMethods.onlyKnown(interceptor)));
+    builder.intercept(new RequestAdmission());
     try {
       return new GrpcPort(builder.build().start(), negotiator);
     } catch (IOException e) {

@@ -1,10 +1,13 @@
 package io.kvorum.server.front;
 
+import io.grpc.Attributes;
 import io.grpc.Status;
 import io.kvorum.client.EtcdError;
+import io.kvorum.server.base.MemoryShares;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
 import io.kvorum.server.share.Account;
+import io.kvorum.server.share.HeapBudget;
 import io.kvorum.server.share.Ledger;
 import io.kvorum.server.share.Pool;
 import io.kvorum.server.share.Resource;
@@ -17,10 +20,10 @@ import java.util.function.Supplier;
 
 /**
  * Limits the total size of the requests that are being received or processed on all connections. A
- * request counts with its announced length until its call closes. A request that exceeds the budget
- * is rejected with {@code too many requests}, unless it is the only one. Small requests are not
- * counted, because the call itself costs as much. Each connection takes through a {@link
- * #forConnection view}, which charges its owner. Thread-safe.
+ * request counts with its announced length and its parsed form until its call closes. A request
+ * that exceeds the budget is rejected with {@code too many requests}, unless it is the only one.
+ * Small requests are not counted, because the call itself costs as much. Each connection takes
+ * through a {@link #forConnection view}, which charges its owner. Thread-safe.
  */
 public final class InboundBudget implements MetricSource {
   static final int SMALL_BYTES = 4 << 10;
@@ -33,6 +36,12 @@ public final class InboundBudget implements MetricSource {
    * configuration may change.
    */
   static final long UPSTREAM_LIMIT_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  /** Where a call finds the view of its connection. */
+  static final Attributes.Key<InboundBudget> CONNECTION = Attributes.Key.create("kvorum-inbound");
+
+  /** One request may always take this much, so that a full member still takes its deletes. */
+  private static final long PARSED_BYTES_MIN = 4 << 20;
 
   private final Shared shared;
   private final Supplier<Account> owner;
@@ -49,6 +58,7 @@ public final class InboundBudget implements MetricSource {
 
   private record Shared(
       Pool pool,
+      HeapBudget heap,
       LongSupplier nanoTime,
       LongAdder refused,
       AtomicReference<UpstreamLimit> upstreamLimit) {}
@@ -62,6 +72,7 @@ public final class InboundBudget implements MetricSource {
     this(
         new Shared(
             ledger.pool(Resource.REQUEST_MEMORY, totalBytes),
+            ledger.heap(),
             nanoTime,
             new LongAdder(),
             new AtomicReference<>()),
@@ -89,6 +100,14 @@ public final class InboundBudget implements MetricSource {
   /** Returns the memory that one client's waiting requests may hold. */
   public long waitingBytes() {
     return totalBytes() / 4;
+  }
+
+  /** Returns the heap that the parsed form of one request may take. */
+  long parsedBytesMax() {
+    // An agent has no heap budget, so only the second bound applies to it.
+    long heapBytes =
+        Math.min(shared.heap.writeBytesMax(), MemoryShares.ofProcess().parsedRequestBytes());
+    return Math.max(PARSED_BYTES_MIN, heapBytes);
   }
 
   /** Rejects larger requests for one minute, because the upstream server would reject them. */

@@ -218,6 +218,7 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
         ClientConnection connection = new ClientConnection();
         context.pipeline().addFirst(connection);
         attributes.set(ClientConnection.KEY, connection);
+        attributes.set(InboundBudget.CONNECTION, requests);
         grpc.decoder().frameListener(GrpcRequestLimits.before(grpc.decoder().frameListener(), grpc.connection(), requests, bounds.maxMessageBytes(), refusals));
       }
       if (http != null) {

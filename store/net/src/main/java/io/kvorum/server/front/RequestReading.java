@@ -1,7 +1,5 @@
 package io.kvorum.server.front;
 
-import com.google.protobuf.Message;
-import com.google.protobuf.MessageLite;
 import io.grpc.KnownLength;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -13,17 +11,15 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.protobuf.ProtoUtils;
 import io.kvorum.server.metrics.CallMeter.UnreadableRequest;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
 
 /**
- * Reads requests as etcd does: bytes that are no message end the call with Internal and say why, where grpc-java would say that an application failed; messages may be
- * nested as deep as a transaction may be; and one that is too large is refused in the words of grpc-go. Where no {@link GrpcRequestLimits} does so at its length, more is read than is
- * taken for those words: what is larger still gets grpc-java's.
+ * Reads requests as etcd does: bytes that are no message end the call with Internal and say why, where grpc-java would say that an application failed;
+ * and one that is too large is refused in the words of grpc-go. Where no {@link GrpcRequestLimits} does so at its length, more is read than is
+ * taken for those words: what is larger still gets grpc-java's. {@link RequestAdmission} parses what is read.
  */
 final class RequestReading {
   private static final String UNREADABLE = "grpc: error unmarshalling request: ";
@@ -34,7 +30,14 @@ final class RequestReading {
   private RequestReading() {}
 
   /** Stands for a request that is not handed on. */
-  private record Refused(Status status) {}
+  record Refused(Status status) {
+    static Refused unreadable(String why) {
+      return new Refused(Status.INTERNAL.withDescription(UNREADABLE + why).withCause(new UnreadableRequest()));
+    }
+  }
+
+  /** A request that is not parsed yet. If it came compressed, these are the bytes after decompression. */
+  record Encoded(PrototypeMarshaller<?> marshaller, byte[] bytes, boolean compressed) {}
 
   /** Largest message that the transport is to read, when so much is taken. */
   static int mostRead(int maxMessageBytes) {
@@ -49,15 +52,9 @@ final class RequestReading {
 
   private static <Q, A> ServerMethodDefinition<Object, A> of(ServerMethodDefinition<Q, A> method, int maxMessageBytes, RejectionMarkers refusals) {
     MethodDescriptor<Q, A> descriptor = method.getMethodDescriptor();
-    Marshaller<Object> lenient = new Lenient(deep(descriptor.getRequestMarshaller()), maxMessageBytes, refusals);
+    Marshaller<Object> lenient = new Lenient(descriptor.getRequestMarshaller(), maxMessageBytes, refusals);
     ServerCallHandler<Q, A> next = method.getServerCallHandler();
     return ServerMethodDefinition.create(descriptor.toBuilder(lenient, descriptor.getResponseMarshaller()).build(), (call, headers) -> start(call, headers, next));
-  }
-
-  private static Marshaller<?> deep(Marshaller<?> marshaller) {
-    return marshaller instanceof PrototypeMarshaller<?> prototype && prototype.getMessagePrototype() instanceof Message message
-        ? ProtoUtils.marshallerWithRecursionLimit(message, GrpcPort.NESTING_MAX)
-        : marshaller;
   }
 
   /** The call of objects is the call of requests: what comes is checked before it is handed on. */
@@ -80,27 +77,32 @@ final class RequestReading {
         if (size > maxMessageBytes) {
           return new Refused(RejectionMarkers.tooLarge(size, maxMessageBytes));
         }
-        InputStream message = stream;
-        if (size == RejectionMarkers.MESSAGE_BYTES) {
-          byte[] bytes = stream.readAllBytes();
-          Status refusal = refusals.read(bytes);
-          if (refusal != null) {
-            return new Refused(refusal);
-          }
-          message = new ByteArrayInputStream(bytes);
+        if (size != RejectionMarkers.MESSAGE_BYTES && !(inner instanceof PrototypeMarshaller)) {
+          return inner.parse(stream);
         }
-        Object request = inner.parse(message);
+        byte[] bytes = new byte[size];
+        stream.readNBytes(bytes, 0, size);
+        Status refusal = size == RejectionMarkers.MESSAGE_BYTES ? refusals.read(bytes) : null;
+        if (refusal != null) {
+          return new Refused(refusal);
+        }
+        if (!(inner instanceof PrototypeMarshaller<?> prototype)) {
+          return inner.parse(new ByteArrayInputStream(bytes));
+        }
+        if (stream instanceof KnownLength) {
+          return new Encoded(prototype, bytes, false);
+        }
         // Of what comes compressed, the size is only known now.
-        return size == 0 && request instanceof MessageLite decoded && decoded.getSerializedSize() > maxMessageBytes ? tooLargeInside() : request;
+        bytes = stream.readNBytes(maxMessageBytes);
+        return stream.read() < 0 ? new Encoded(prototype, bytes, true) : tooLargeInside();
       } catch (StatusRuntimeException broken) {
         if (broken.getStatus().getCode() == Status.Code.RESOURCE_EXHAUSTED) {
           return tooLargeInside();
         }
         Throwable cause = broken.getCause();
-        String why = cause == null ? broken.getStatus().getDescription() : cause.getMessage();
-        return new Refused(Status.INTERNAL.withDescription(UNREADABLE + why).withCause(new UnreadableRequest()));
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
+        return Refused.unreadable(cause == null ? broken.getStatus().getDescription() : cause.getMessage());
+      } catch (IOException broken) {
+        return Refused.unreadable(broken.getMessage());
       }
     }
 

@@ -46,7 +46,7 @@ public enum Resource {
   }
 
   /** The heap that one unit takes from the {@link HeapBudget}. A request is copied on its way. */
-  int heapBytes() {
+  public int heapBytes() {
     return switch (this) {
       case CONNECTIONS -> 16_384;
       case STREAMS -> 4_096;

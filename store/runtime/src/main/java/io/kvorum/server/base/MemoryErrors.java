@@ -2,7 +2,7 @@ package io.kvorum.server.base;
 
 import io.grpc.Status;
 
-/** The errors for responses that do not fit into memory. */
+/** The errors for requests and responses that do not fit into memory. */
 public final class MemoryErrors {
   /** Marks a status inside this process. gRPC does not send a cause. */
   private static final class AppliedException extends Exception {
@@ -20,6 +20,16 @@ public final class MemoryErrors {
             + MemoryShares.mebibytes(limitBytes)
             + " of memory that this server allows for it; ask for less with a limit or a smaller"
             + " range, leave out prev_kv or a lease's keys, or raise the server's heap size");
+  }
+
+  /** A request's parsed form is above a limit that follows from the heap size. */
+  public static Status tooManyOperations(long neededBytes, long limitBytes) {
+    return Status.RESOURCE_EXHAUSTED.withDescription(
+        "kvorum: request has too many operations: they need "
+            + MemoryShares.mebibytes(neededBytes)
+            + " of memory, and this server allows "
+            + MemoryShares.mebibytes(limitBytes)
+            + " for one request; send several smaller requests, or raise the server's heap size");
   }
 
   /**

@@ -32,6 +32,11 @@ public record MemoryShares(long heapBytes) {
     return Math.max(32L << 20, heapBytes / 8);
   }
 
+  /** Heap for the objects of one parsed request. */
+  public long parsedRequestBytes() {
+    return heapBytes / 3;
+  }
+
   /** Direct memory for all responses that clients have not read yet. */
   public long networkBufferBytes() {
     return heapBytes / 4 * 3;
