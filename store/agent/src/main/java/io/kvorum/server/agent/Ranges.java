@@ -1,6 +1,5 @@
 package io.kvorum.server.agent;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.Metadata;
@@ -10,12 +9,10 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
-import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.server.agent.upstream.Seen;
 import io.kvorum.server.base.BytesMarshaller;
 import io.kvorum.server.kv.RangeReply;
-import io.kvorum.server.kv.TxnKind;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
 import java.util.Map;
@@ -77,27 +74,7 @@ final class Ranges implements MetricSource {
 
   /** Looked into only when the answer is old: a transaction that writes never has such an answer. */
   private static byte[] linearizable(byte[] request) {
-    try {
-      TxnRequest txn = TxnRequest.parseFrom(request);
-      return TxnKind.of(txn) == TxnKind.SERIALIZABLE_READ ? linearizable(txn).toByteArray() : null;
-    } catch (InvalidProtocolBufferException broken) {
-      return null;
-    }
-  }
-
-  private static TxnRequest linearizable(TxnRequest txn) {
-    TxnRequest.Builder again = txn.toBuilder();
-    again.getSuccessBuilderList().forEach(Ranges::makeLinearizable);
-    again.getFailureBuilderList().forEach(Ranges::makeLinearizable);
-    return again.build();
-  }
-
-  private static void makeLinearizable(RequestOp.Builder op) {
-    if (op.hasRequestTxn()) {
-      op.setRequestTxn(linearizable(op.getRequestTxn()));
-    } else {
-      op.getRequestRangeBuilder().setSerializable(false);
-    }
+    return LinearizableReads.of(request, TxnRequest.getDescriptor()).orElse(null);
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.kvorum.server.agent;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.ClientCall;
 import io.grpc.ServerCall;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
@@ -21,15 +20,7 @@ final class StreamedRange extends ForwardedCall {
 
   @Override
   byte[] forUpstream(byte[] request) {
-    try {
-      RangeRequest range = RangeRequest.parseFrom(request);
-      return range.getSerializable()
-          ? range.toBuilder().setSerializable(false).build().toByteArray()
-          : request;
-    } catch (InvalidProtocolBufferException broken) {
-      // The member reports the malformed request.
-      return request;
-    }
+    return LinearizableReads.of(request, RangeRequest.getDescriptor()).orElse(request);
   }
 
   @Override
