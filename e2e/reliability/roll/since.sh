@@ -5,7 +5,10 @@ set -euo pipefail
 program=$(realpath "$2")
 cd "$(dirname "$0")"
 older=$(./build.sh "$1")
-go test . -count=1 -v -old "$older" -server "$program"
+# The harmful requests are those that stop 0.8.0.
+tests=StoredData
+[ "$(git rev-parse "$1")" != "$(git rev-parse 40735180)" ] || tests+='|HarmfulRequests'
+go test . -count=1 -v -run "$tests" -old "$older" -server "$program"
 if ! git merge-base --is-ancestor f4fb4732 "$1"; then
 	export RELEASE=$older
 	older=$PWD/before-0.5.sh
