@@ -59,6 +59,29 @@ import java.util.stream.Stream;
  * the undocumented responses.
  */
 final class RpcSweep implements AutoCloseable {
+  /** The services of a client port. */
+  static final List<ServiceDescriptor> SERVICES =
+      List.of(
+          KVGrpc.getServiceDescriptor(),
+          WatchGrpc.getServiceDescriptor(),
+          LeaseGrpc.getServiceDescriptor(),
+          TimesGrpc.getServiceDescriptor(),
+          UsageGrpc.getServiceDescriptor(),
+          QuotasGrpc.getServiceDescriptor(),
+          ClusterGrpc.getServiceDescriptor(),
+          MaintenanceGrpc.getServiceDescriptor(),
+          AuthGrpc.getServiceDescriptor(),
+          LockGrpc.getServiceDescriptor(),
+          ElectionGrpc.getServiceDescriptor(),
+          HealthGrpc.getServiceDescriptor(),
+          AdminGrpc.getServiceDescriptor(),
+          StandbyGrpc.getServiceDescriptor(),
+          BackupGrpc.getServiceDescriptor(),
+          LeasesGrpc.getServiceDescriptor(),
+          LoadGrpc.getServiceDescriptor(),
+          ServerReflectionGrpc.getServiceDescriptor(),
+          io.kvorum.protocol.reflection.alpha.ServerReflectionGrpc.getServiceDescriptor());
+
   private static final String LET_THROUGH = "root";
   private static final Metadata.Key<String> TOKEN =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
@@ -107,27 +130,7 @@ final class RpcSweep implements AutoCloseable {
         NettyChannelBuilder.forAddress("127.0.0.1", URI.create(url).getPort())
             .usePlaintext()
             .build();
-    Stream.of(
-            KVGrpc.getServiceDescriptor(),
-            WatchGrpc.getServiceDescriptor(),
-            LeaseGrpc.getServiceDescriptor(),
-            TimesGrpc.getServiceDescriptor(),
-            UsageGrpc.getServiceDescriptor(),
-            QuotasGrpc.getServiceDescriptor(),
-            ClusterGrpc.getServiceDescriptor(),
-            MaintenanceGrpc.getServiceDescriptor(),
-            AuthGrpc.getServiceDescriptor(),
-            LockGrpc.getServiceDescriptor(),
-            ElectionGrpc.getServiceDescriptor(),
-            HealthGrpc.getServiceDescriptor(),
-            AdminGrpc.getServiceDescriptor(),
-            StandbyGrpc.getServiceDescriptor(),
-            BackupGrpc.getServiceDescriptor(),
-            LeasesGrpc.getServiceDescriptor(),
-            LoadGrpc.getServiceDescriptor(),
-            ServerReflectionGrpc.getServiceDescriptor(),
-            io.kvorum.protocol.reflection.alpha.ServerReflectionGrpc.getServiceDescriptor())
-        .forEach(this::learn);
+    SERVICES.forEach(this::learn);
   }
 
   @SuppressWarnings("unchecked")
