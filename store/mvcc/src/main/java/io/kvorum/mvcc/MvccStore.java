@@ -193,7 +193,7 @@ public interface MvccStore extends AutoCloseable {
     install(receivedDirectory, _ -> {});
   }
 
-  /** As {@link #install(Path)}. {@code beforePublish} receives the snapshot's checkpoint while readers still see the old state. */
+  /** As {@link #install(Path)}. {@code beforePublish} receives the snapshot's checkpoint before readers see the new state. It must not ask for a view. */
   void install(Path receivedDirectory, Consumer<Checkpoint> beforePublish) throws IOException;
 
   @Override

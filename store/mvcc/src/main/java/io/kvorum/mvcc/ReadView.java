@@ -49,7 +49,7 @@ public interface ReadView extends AutoCloseable {
   /** Asks the disk for those of these records that are not in memory, all at once. It waits only for the tables that locate them. */
   default void prefetch(List<Record> records, Record.Part part) {}
 
-  /** The sizes of the keys, which stay valid after {@link #close}. They may include the first part of a very large batch above {@link #revision}. */
+  /** The sizes of the keys, which stay valid after {@link #close}. During a very large batch or a compaction, they may include changes above {@link #revision}. */
   KeySizes sizes();
 
   /**

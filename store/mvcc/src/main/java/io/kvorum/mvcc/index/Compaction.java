@@ -63,7 +63,7 @@ final class Compaction {
         continue;
       }
       StoredLeaf left = kept.isEmpty() ? null : (StoredLeaf) kept.getLast();
-      if (left != null && left.size() + after.size() <= MERGED_KEYS && left.bytes() + after.bytes() <= MERGED_BYTES) {
+      if (left != null && left.size() + after.size() <= MERGED_KEYS && mergedBytes(left.peek(), after.peek()) <= MERGED_BYTES) {
         LeafBuilder both = new LeafBuilder();
         both.addAll(left.read(), 0, left.size());
         both.addAll(after.read(), 0, after.size());
@@ -80,6 +80,12 @@ final class Compaction {
       return inner;
     }
     return kept.isEmpty() ? null : Inner.of(kept, separators);
+  }
+
+  /** The merged leaf has only the prefix that both have in common. */
+  private static long mergedBytes(Leaf left, Leaf right) {
+    int shared = Bytes.commonPrefix(left.prefix(), right.prefix());
+    return left.bytesBehind(shared) + right.bytesBehind(shared);
   }
 
   private Inner withChild(Inner inner, int slot, Inner after) {

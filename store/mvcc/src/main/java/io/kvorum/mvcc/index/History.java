@@ -7,29 +7,40 @@ import java.util.Arrays;
  * holders know, which is safe because only the newest one is ever appended to, by the one writer, and readers get theirs under the lock of a leaf.
  */
 final class History {
+  /** Revisions are kept in chunks, so that neither a put nor a compaction needs the heap for a copy of millions of them. */
+  private static final int CHUNK_REVISIONS = 1_024;
+
   private static final int FIRST_CAPACITY = 16;
 
-  /** A long and two ints, in arrays that are two thirds full on average. */
-  private static final int REVISION_BYTES = 24;
+  /** This object, and the headers of its arrays. */
+  private static final int OVERHEAD_BYTES = 80;
 
-  private final long[] mains;
-  /** sub-revision shifted by 1, tombstone in bit 0. */
-  private final int[] marks;
+  /** Each revision has two words: its main revision, and then its sub-revision, a bit for a tombstone, and its length in the lower half. */
+  private final long[][] chunks;
 
-  private final int[] lengths;
+  /** The position of the oldest revision in the first chunk. */
+  private final int start;
+
   private final int size;
+  private final int capacity;
   private final long totalLength;
 
-  private History(long[] mains, int[] marks, int[] lengths, int size, long totalLength) {
-    this.lengths = lengths;
-    this.totalLength = totalLength;
-    this.mains = mains;
-    this.marks = marks;
+  private History(long[][] chunks, int start, int size, long totalLength) {
+    this.chunks = chunks;
+    this.start = start;
     this.size = size;
+    this.capacity = chunks.length * (chunks[0].length / 2);
+    this.totalLength = totalLength;
   }
 
   static History empty() {
-    return new History(new long[FIRST_CAPACITY], new int[FIRST_CAPACITY], new int[FIRST_CAPACITY], 0, 0);
+    return new History(new long[][] {new long[words(0)]}, 0, 0, 0);
+  }
+
+  /** Returns the length of an only chunk with room for one more revision. It depends on nothing else, so a rebuilt history is no larger than a running one. */
+  private static int words(int revisions) {
+    int step = Math.max(FIRST_CAPACITY, Integer.highestOneBit(revisions) / 2);
+    return 2 * (revisions / step + 1) * step;
   }
 
   /** Reads all that is left of a cursor. */
@@ -40,24 +51,37 @@ final class History {
     }
     History oldestFirst = empty();
     for (int i = newestFirst.size - 1; i >= 0; i--) {
-      oldestFirst = oldestFirst.append(newestFirst.mains[i], newestFirst.sub(i), newestFirst.tombstone(i), newestFirst.lengths[i]);
+      oldestFirst = oldestFirst.append(newestFirst.main(i), newestFirst.sub(i), newestFirst.tombstone(i), newestFirst.length(i));
     }
     return oldestFirst;
   }
 
   History append(long main, int sub, boolean tombstone, int length) {
-    long[] nextMains = mains;
-    int[] nextMarks = marks;
-    int[] nextLengths = lengths;
-    if (size == mains.length) {
-      nextMains = Arrays.copyOf(mains, size * 2);
-      nextMarks = Arrays.copyOf(marks, size * 2);
-      nextLengths = Arrays.copyOf(lengths, size * 2);
+    int end = start + size;
+    // A put leaves room for a tombstone, because no quota refuses a delete.
+    long[][] next = withPosition(tombstone ? end : end + 1);
+    long[] chunk = next[end / CHUNK_REVISIONS];
+    int at = 2 * (end % CHUNK_REVISIONS);
+    chunk[at] = main;
+    chunk[at + 1] = ((long) sub << 1 | (tombstone ? 1 : 0)) << Integer.SIZE | length;
+    return new History(next, start, size + 1, totalLength + length);
+  }
+
+  private long[][] withPosition(int position) {
+    if (position < capacity) {
+      return chunks;
     }
-    nextMains[size] = main;
-    nextMarks[size] = sub << 1 | (tombstone ? 1 : 0);
-    nextLengths[size] = length;
-    return new History(nextMains, nextMarks, nextLengths, size + 1, totalLength + length);
+    if (capacity < CHUNK_REVISIONS) {
+      return new long[][] {Arrays.copyOf(chunks[0], words(capacity))};
+    }
+    long[][] more = Arrays.copyOf(chunks, chunks.length + 1);
+    more[chunks.length] = new long[2 * CHUNK_REVISIONS];
+    return more;
+  }
+
+  private long word(int i, int which) {
+    int position = start + i;
+    return chunks[position / CHUNK_REVISIONS][2 * (position % CHUNK_REVISIONS) + which];
   }
 
   /** Without the revisions that a compaction at {@code floor} makes dead, which go to the sink; this object when there are none. */
@@ -66,25 +90,27 @@ final class History {
     if (below == 0) {
       return this;
     }
-    boolean keepNewest = !tombstone(below - 1) || mains[below - 1] == floor;
+    boolean keepNewest = !tombstone(below - 1) || main(below - 1) == floor;
     int dropped = keepNewest ? below - 1 : below;
     if (dropped == 0) {
       return this;
     }
     long leftLength = totalLength;
     for (int i = 0; i < dropped; i++) {
-      leftLength -= lengths[i];
-      sink.dropped(mains[i], sub(i));
+      leftLength -= length(i);
+      sink.dropped(main(i), sub(i));
     }
     int left = size - dropped;
-    int capacity = Math.max(FIRST_CAPACITY, left + (left >> 1));
-    long[] nextMains = new long[capacity];
-    int[] nextMarks = new int[capacity];
-    System.arraycopy(mains, dropped, nextMains, 0, left);
-    System.arraycopy(marks, dropped, nextMarks, 0, left);
-    int[] nextLengths = new int[capacity];
-    System.arraycopy(lengths, dropped, nextLengths, 0, left);
-    return new History(nextMains, nextMarks, nextLengths, left, leftLength);
+    if (left >= CHUNK_REVISIONS) {
+      int first = start + dropped;
+      return new History(Arrays.copyOfRange(chunks, first / CHUNK_REVISIONS, chunks.length), first % CHUNK_REVISIONS, left, leftLength);
+    }
+    long[] chunk = new long[words(left)];
+    for (int i = 0; i < left; i++) {
+      chunk[2 * i] = word(dropped + i, 0);
+      chunk[2 * i + 1] = word(dropped + i, 1);
+    }
+    return new History(new long[][] {chunk}, 0, left, leftLength);
   }
 
   int size() {
@@ -92,23 +118,23 @@ final class History {
   }
 
   long heapBytes() {
-    return (long) REVISION_BYTES * size;
+    return OVERHEAD_BYTES + 2L * Long.BYTES * capacity;
   }
 
   long main(int i) {
-    return mains[i];
+    return word(i, 0);
   }
 
   int sub(int i) {
-    return marks[i] >>> 1;
+    return (int) (word(i, 1) >>> Integer.SIZE + 1);
   }
 
   boolean tombstone(int i) {
-    return (marks[i] & 1) != 0;
+    return (word(i, 1) >>> Integer.SIZE & 1) != 0;
   }
 
   int length(int i) {
-    return lengths[i];
+    return (int) word(i, 1);
   }
 
   /** Bytes of the records of all revisions. */
@@ -122,7 +148,7 @@ final class History {
     int high = size;
     while (low < high) {
       int middle = (low + high) >>> 1;
-      if (mains[middle] <= limit) {
+      if (main(middle) <= limit) {
         low = middle + 1;
       } else {
         high = middle;

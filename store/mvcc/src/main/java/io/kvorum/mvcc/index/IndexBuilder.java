@@ -9,15 +9,23 @@ public final class IndexBuilder {
   /** Some room, so that the first insert into each leaf does not split it. */
   private static final int FILL_KEYS = Leaf.MAX_KEYS - 8;
 
-  private static final int FILL_BYTES = Leaf.MAX_BYTES * 4 / 5;
+  private static final int FILL_BYTES = Leaf.MAX_BYTES * 7 / 8;
+
+  /** Room is not worth repeating a longer prefix in further leaves. */
+  private static final int FILL_PREFIX_BYTES = 128;
+
+  /** Keys that share more than this beyond what they share with the next key are a group. Room is not worth tearing one apart. */
+  private static final int GROUP_PREFIX_BYTES = 8;
+
+  /** What one more leaf is taken to cost. It is above the leaf's own heap, because fewer leaves are also faster to scan and to collect. */
+  private static final int LEAF_COST_BYTES = 512;
 
   private final long floor;
   private final DropSink sink;
   private final KeyIndex index = new KeyIndex();
   private final LeafBuilder leafBuilder = new LeafBuilder();
   private List<Node> nodes = new ArrayList<>();
-  private List<byte[]> separators = new ArrayList<>();
-  private byte[] lastPacked;
+  private List<byte[]> separators = new ArrayList<>(List.of(Bytes.EMPTY));
   private byte[] key;
   private History revisions;
   private long main;
@@ -47,7 +55,10 @@ public final class IndexBuilder {
     if (order > 0 || order == 0 && (nextMain < main || nextMain == main && nextSub <= sub)) {
       throw new IllegalArgumentException("key or revision out of order at revision " + nextMain + "." + nextSub);
     }
-    if (order == 0) {
+    if (order == 0 && nextMain <= floor) {
+      // The disk may hold more compacted revisions of a key than the heap can.
+      sink.dropped(main, sub);
+    } else if (order == 0) {
       if (revisions == null) {
         revisions = History.empty().append(main, sub, tombstone, recordBytes);
       }
@@ -66,7 +77,9 @@ public final class IndexBuilder {
   /** The index of all that was added. The builder is used up. */
   public KeyIndex build() {
     flush();
-    closeLeaf();
+    while (leafBuilder.size() > 0) {
+      closeLeaf();
+    }
     if (nodes.isEmpty()) {
       return index;
     }
@@ -100,35 +113,60 @@ public final class IndexBuilder {
         sink.dropped(main, sub);
       } else {
         byte[] list = RevisionList.single(main, sub, tombstone, recordBytes);
-        room();
         leafBuilder.add(key, list, 0, list.length, null);
-        lastPacked = key;
       }
-      return;
+    } else {
+      History kept = revisions.compact(floor, sink);
+      revisions = null;
+      if (kept.size() > 0) {
+        leafBuilder.add(key, kept);
+      }
     }
-    History kept = revisions.compact(floor, sink);
-    revisions = null;
-    if (kept.size() > 0) {
-      room();
-      leafBuilder.add(key, kept);
-      lastPacked = key;
-    }
-  }
-
-  /** Closes the open leaf if it is full; the key at hand begins the next one. */
-  private void room() {
-    if (leafBuilder.size() >= FILL_KEYS || leafBuilder.bytes() + key.length > FILL_BYTES && leafBuilder.size() > 0) {
-      byte[] last = lastPacked;
+    if (leafBuilder.size() > Leaf.MAX_KEYS) {
       closeLeaf();
-      separators.add(KeyIndex.separator(last, key));
-    } else if (nodes.isEmpty() && separators.isEmpty()) {
-      separators.add(Bytes.EMPTY);
     }
   }
 
   private void closeLeaf() {
-    if (leafBuilder.size() > 0) {
-      nodes.add(index.store(leafBuilder.build()));
+    int count = cheapestLeaf();
+    int separatorBytes = count < leafBuilder.size() ? leafBuilder.common(count) + 1 : 0;
+    nodes.add(index.store(leafBuilder.build(count)));
+    if (separatorBytes > 0) {
+      separators.add(Arrays.copyOf(leafBuilder.firstKey(), separatorBytes));
     }
+  }
+
+  /**
+   * Returns how many of the waiting keys make the leaf that repeats the fewest bytes for each key. Filling every leaf would cut through groups of keys with a
+   * common prefix, and could take several times the heap of a running index that has kept those groups together.
+   */
+  private int cheapestLeaf() {
+    int best = 1;
+    long bestCost = Integer.MAX_VALUE;
+    int prefixBytes = leafBuilder.keyBytes(0);
+    long keyBytes = 0;
+    long commonBytes = 0;
+    for (int count = 1; count <= leafBuilder.size(); count++) {
+      int last = count - 1;
+      prefixBytes = last == 0 ? prefixBytes : Math.min(prefixBytes, leafBuilder.common(last));
+      keyBytes += leafBuilder.keyBytes(last);
+      commonBytes += leafBuilder.common(last);
+      int listBytes = leafBuilder.listBytes(count);
+      long entryBytes = keyBytes + (long) count * (Leaf.entryBytes(0, 0) - prefixBytes) + listBytes;
+      if (Leaf.isOversized(count, prefixBytes, entryBytes, listBytes)) {
+        break;
+      }
+      long repeatedInside = commonBytes - (long) last * prefixBytes;
+      // Both the next leaf and its separator repeat what the keys at the cut have in common.
+      int commonAtCut = count < leafBuilder.size() ? leafBuilder.common(count) : 0;
+      boolean roomIsCheap = prefixBytes <= FILL_PREFIX_BYTES && prefixBytes - commonAtCut <= GROUP_PREFIX_BYTES;
+      boolean lacksRoom = roomIsCheap && (count > FILL_KEYS || entryBytes > FILL_BYTES);
+      long cost = repeatedInside + 2L * commonAtCut + (lacksRoom ? 2 : 1) * LEAF_COST_BYTES;
+      if (cost * best <= bestCost * count) {
+        best = count;
+        bestCost = cost;
+      }
+    }
+    return best;
   }
 }

@@ -79,6 +79,7 @@ final class IndexSizes implements KeySizes {
         int last = to == null ? inner.size() - 1 : inner.childFor(to);
         long sum = 0;
         for (int i = first; i <= last; i++) {
+          sum += i == first ? 0 : inner.separatorLength(i);
           sum += heapBytes(inner.child(i), i == first ? from : null, i == last ? to : null);
         }
         yield sum;

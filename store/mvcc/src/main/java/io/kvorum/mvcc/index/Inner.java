@@ -26,6 +26,9 @@ final class Inner extends Node {
 
   private final long[] heads;
 
+  /** The length of all separators in the subtree. */
+  private final long separatorBytes;
+
   private volatile long keys;
 
   private Inner(Node[] children, byte[] separators, int[] ends, byte[][] apart, int shared, long[] heads) {
@@ -35,18 +38,24 @@ final class Inner extends Node {
     this.apart = apart;
     this.shared = shared;
     this.heads = heads;
+    long allSeparators = separators.length;
+    for (int i = 0; apart != null && i < apart.length; i++) {
+      allSeparators += apart[i] == null ? 0 : apart[i].length;
+    }
     long all = 0;
     long live = 0;
     long liveBytes = 0;
     long storedBytes = 0;
     long newest = 0;
     for (Node child : children) {
+      allSeparators += child.separatorBytes();
       all += child.keys();
       live += child.live();
       liveBytes += child.liveBytes();
       storedBytes += child.storedBytes();
       newest = Math.max(newest, child.newest());
     }
+    separatorBytes = allSeparators;
     keys = all;
     add(live, liveBytes, storedBytes, newest);
   }
@@ -88,6 +97,11 @@ final class Inner extends Node {
     return keys;
   }
 
+  @Override
+  long separatorBytes() {
+    return separatorBytes;
+  }
+
   /** Counts a key that a leaf below has gained in place. Only the writer calls it. */
   void keyAdded() {
     keys = keys + 1;
@@ -99,6 +113,10 @@ final class Inner extends Node {
 
   byte[] separator(int i) {
     return isApart(i) ? apart[i] : Arrays.copyOfRange(separators, i == 0 ? 0 : ends[i - 1], ends[i]);
+  }
+
+  int separatorLength(int i) {
+    return isApart(i) ? apart[i].length : ends[i] - ends[i - 1];
   }
 
   private boolean isApart(int i) {

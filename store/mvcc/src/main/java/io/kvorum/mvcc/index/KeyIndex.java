@@ -97,19 +97,37 @@ public final class KeyIndex {
     if (leaf == null) {
       throw new IllegalStateException("no key was sought");
     }
+    longestKeyBytes = Math.max(longestKeyBytes, soughtKey.length);
+    if (position < 0 && leaf.isOverexpandedBy(soughtKey)) {
+      liveKeyBytes += tombstone ? 0 : soughtKey.length;
+      addBeside(Leaf.EMPTY.with(Leaf.EMPTY.addKey(0, soughtKey, main, sub, tombstone, recordBytes)));
+      return;
+    }
     Leaf.Edit edit =
         position >= 0
             ? leaf.addRevision(position, main, sub, tombstone, recordBytes)
             : leaf.addKey(-position - 1, soughtKey, main, sub, tombstone, recordBytes);
     liveKeyBytes += (edit.sums().live() - leaf.live()) * soughtKey.length;
-    longestKeyBytes = Math.max(longestKeyBytes, soughtKey.length);
     editSought(edit);
+  }
+
+  /** Gives the sought key its own leaf. It lacks the prefix of the sought leaf, so it is below or above all keys there. */
+  private void addBeside(Leaf alone) {
+    Leaf present = stored.read();
+    retire(stored);
+    if (position == -1) {
+      replaceByTwo(alone, present);
+    } else {
+      replaceByTwo(present, alone);
+    }
+    leaf = null;
+    soughtKey = null;
   }
 
   private void editSought(Leaf.Edit edit) {
     boolean appended = -position - 1 == leaf.size();
     if (leaf.isOversizedBy(edit)) {
-      split(retireSought(edit), appended);
+      split(retireSought(edit), appended ? leaf.size() : edit.size() / 2);
     } else if ((appended || position == -1) && stored.generation() != generation) {
       // In an older view, a key beyond those of this leaf may belong to a neighbour that has been removed since.
       replace(height - 1, store(retireSought(edit)));
@@ -160,7 +178,12 @@ public final class KeyIndex {
 
   /** Estimates the heap that the index takes, without what only older views hold. */
   public long heapBytes() {
-    return heapBytes;
+    return heapBytes + root.separatorBytes();
+  }
+
+  /** Returns the length of all records that the index names. */
+  public long storedBytes() {
+    return root.storedBytes();
   }
 
   /** Puts a node below the path's given level, in copies of that and all levels above. */
@@ -172,14 +195,28 @@ public final class KeyIndex {
     root = below;
   }
 
-  private void split(Leaf full, boolean appended) {
-    int cut = appended ? full.size() - 1 : full.size() / 2;
-    LeafBuilder builder = new LeafBuilder();
-    builder.addAll(full, 0, cut);
-    Node left = store(builder.build());
-    builder.addAll(full, cut, full.size());
-    Node right = store(builder.build());
-    byte[] separator = separator(full.keyAt(cut - 1), full.keyAt(cut));
+  /** Splits the retired sought leaf before a position. If that leaves a part oversized, it cuts next to the sought key instead, which must be long. */
+  private void split(Leaf full, int cut) {
+    Leaf left = full.part(0, cut);
+    Leaf right = full.part(cut, full.size());
+    if (position >= 0 || !left.isOversized() && !right.isOversized()) {
+      replaceByTwo(left, right);
+      return;
+    }
+    int atKey = Math.max(1, -position - 1);
+    right = full.part(atKey, full.size());
+    replaceByTwo(full.part(0, atKey), right);
+    if (right.isOversized()) {
+      seek(right.keyAt(0), new RevisionCursor());
+      retire(stored);
+      replaceByTwo(right.part(0, 1), right.part(1, right.size()));
+    }
+  }
+
+  private void replaceByTwo(Leaf low, Leaf high) {
+    byte[] separator = separator(low.keyAt(low.size() - 1), high.keyAt(0));
+    Node left = store(low);
+    Node right = store(high);
     for (int level = height - 1; level >= 0; level--) {
       Inner grown = path[level].withSplit(slots[level], left, separator, right);
       if (grown.size() <= Inner.FANOUT) {
@@ -196,7 +233,7 @@ public final class KeyIndex {
   }
 
   /** The shortest key above {@code low} and not above {@code high}. */
-  static byte[] separator(byte[] low, byte[] high) {
+  private static byte[] separator(byte[] low, byte[] high) {
     return Arrays.copyOf(high, Bytes.commonPrefix(low, high) + 1);
   }
 
@@ -269,6 +306,7 @@ public final class KeyIndex {
     Node next = slice.run(root, height);
     leaf = null;
     // The path would keep the whole former tree on the heap until the next write.
+    stored = null;
     Arrays.fill(path, null);
     generation += next == root ? 0 : 1;
     root = next == null ? store(Leaf.EMPTY) : next;

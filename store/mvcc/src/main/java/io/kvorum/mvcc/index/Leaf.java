@@ -12,8 +12,11 @@ import java.util.Arrays;
 final class Leaf {
   static final int MAX_KEYS = 64;
 
-  /** With its prefix, a full leaf fits half a page of the {@link Slots}. A larger one would take a whole page. */
+  /** Limits the entries. With a prefix that is not long, a full leaf fits the largest of the {@link Slots}. */
   static final int MAX_BYTES = 7_680;
+
+  /** A longer prefix is costly to repeat, in the other half of a split leaf and in the separator. */
+  static final int LONG_PREFIX_BYTES = 500;
 
   static final Leaf EMPTY = new Leaf(Bytes.EMPTY, 0, Bytes.EMPTY, 0, null, new Sums(0, 0, 0, 0, true));
 
@@ -92,8 +95,38 @@ final class Leaf {
     return bytes;
   }
 
+  /**
+   * Decides whether keys are too many for one leaf, both in the running index and in a rebuilt one. Revisions do not count behind a long prefix, because a
+   * range delete could otherwise split every leaf and double the index.
+   *
+   * @param entryBytes the length of all entries, including their revision lists
+   */
+  static boolean isOversized(int keys, int prefixBytes, long entryBytes, int listBytes) {
+    long counted = prefixBytes > LONG_PREFIX_BYTES ? entryBytes - listBytes : entryBytes;
+    return keys > MAX_KEYS || keys > 1 && counted > MAX_BYTES;
+  }
+
+  boolean isOversized() {
+    int listBytes = 0;
+    for (int i = 0; i < size; i++) {
+      listBytes += end(i) - listStart(i);
+    }
+    return isOversized(size, prefix.length, bytes(), listBytes);
+  }
+
   boolean isOversizedBy(Edit edit) {
-    return edit.size > MAX_KEYS || edit.size > 1 && bytes() + edit.growth() > MAX_BYTES;
+    return edit.size > MAX_KEYS || bytes() + edit.growth() > MAX_BYTES && with(edit).isOversized();
+  }
+
+  /** Returns the length of the entries if they shared only so many bytes of the prefix. */
+  long bytesBehind(int shared) {
+    return bytes() + (long) size * (prefix.length - shared);
+  }
+
+  /** Whether a new key lacks so much of the prefix that the other entries would outgrow the leaf. */
+  boolean isOverexpandedBy(byte[] key) {
+    int shared = Bytes.commonPrefix(prefix, key);
+    return shared < prefix.length && bytesBehind(shared) > MAX_BYTES;
   }
 
   /** Position of a key, or -(position where it belongs) - 1. */
@@ -169,7 +202,7 @@ final class Leaf {
     }
     byte[] list = RevisionList.prepend(data, listStart, end(i), main, sub, tombstone, recordBytes);
     History[] nextSpill = spill;
-    if (list.length > RevisionList.MAX_PACKED_BYTES) {
+    if (RevisionList.isTooLong(list)) {
       cursor.packed(list, 0, list.length);
       nextSpill = spill == null ? new History[size] : spill.clone();
       nextSpill[i] = History.of(cursor);
@@ -198,8 +231,11 @@ final class Leaf {
       builder.addAll(this, i, size);
       return replaceBy(builder.build());
     }
-    byte[] entry = new byte[entryBytes(key.length - shared, list.length)];
-    writeEntry(entry, 0, key, shared, list, 0, list.length);
+    int suffixBytes = key.length - shared;
+    byte[] entry = new byte[entryBytes(suffixBytes, list.length)];
+    int at = KeyValueCodec.writeVarint(entry, 0, suffixBytes);
+    System.arraycopy(key, shared, entry, at, suffixBytes);
+    writeList(entry, at + suffixBytes, list, 0, list.length);
     History[] nextSpill = null;
     if (spill != null) {
       nextSpill = new History[size + 1];
@@ -212,6 +248,13 @@ final class Leaf {
   /** Returns the edit that replaces everything by a leaf from a builder. */
   Edit replaceBy(Leaf built) {
     return new Edit(starts[0], starts[size], built.data, built.prefix, built.size, built.spill, built.sums);
+  }
+
+  /** Returns a leaf with the keys from one position to before another. */
+  Leaf part(int from, int to) {
+    LeafBuilder builder = new LeafBuilder();
+    builder.addAll(this, from, to);
+    return builder.build();
   }
 
   /** Returns an edited copy. */
@@ -228,14 +271,11 @@ final class Leaf {
     return KeyValueCodec.varintSize(suffixBytes) + suffixBytes + 1 + listBytes;
   }
 
-  /** Writes the entry of a key without its first {@code shared} bytes, and returns where it ends. */
-  static int writeEntry(byte[] out, int start, byte[] key, int shared, byte[] lists, int listStart, int listBytes) {
-    int at = KeyValueCodec.writeVarint(out, start, key.length - shared);
-    System.arraycopy(key, shared, out, at, key.length - shared);
-    at += key.length - shared;
-    out[at++] = (byte) listBytes;
-    System.arraycopy(lists, listStart, out, at, listBytes);
-    return at + listBytes;
+  /** Writes the part of an entry that follows its key, and returns where it ends. */
+  static int writeList(byte[] out, int at, byte[] lists, int listStart, int listBytes) {
+    out[at] = (byte) listBytes;
+    System.arraycopy(lists, listStart, out, at + 1, listBytes);
+    return at + 1 + listBytes;
   }
 
   /** A copy without what a compaction makes dead: this object when there is nothing, null when no key is left. */

@@ -16,6 +16,11 @@ abstract sealed class Node permits StoredLeaf, Inner {
   /** Keys in the subtree, whether they are live or deleted. */
   abstract long keys();
 
+  /** The length of all separators in the subtree. */
+  long separatorBytes() {
+    return 0;
+  }
+
   /** Live keys in the subtree. */
   final long live() {
     return live;

@@ -3,15 +3,22 @@ package io.kvorum.mvcc.index;
 import io.kvorum.mvcc.KeyValueCodec;
 import java.util.Arrays;
 
-/** Makes packed revision lists; the format stands at {@link RevisionCursor}. A list that would be longer than {@link #MAX_PACKED_BYTES} is spilled. */
+/** Makes packed revision lists; the format stands at {@link RevisionCursor}. A list that {@link #isTooLong} is spilled. */
 final class RevisionList {
   /** Twenty to thirty revisions; beyond it copying a leaf for each new revision would cost too much. */
-  static final int MAX_PACKED_BYTES = 96;
+  private static final int MAX_PACKED_BYTES = 96;
+
+  /** A list has room for a final tombstone, because spilling takes several times the heap, and no quota refuses a delete. */
+  static final int MAX_DELETED_BYTES = Byte.MAX_VALUE;
 
   private static final int MAX_ONE = 20;
   private static final int NO_NEWER = -1;
 
   private RevisionList() {}
+
+  static boolean isTooLong(byte[] list) {
+    return list.length > ((list[0] & RevisionCursor.TOMBSTONE) == 0 ? MAX_PACKED_BYTES : MAX_DELETED_BYTES);
+  }
 
   static byte[] single(long main, int sub, boolean tombstone, int length) {
     byte[] out = new byte[MAX_ONE];

@@ -23,6 +23,9 @@ final class Slots {
    */
   static final int PAGE_BYTES = 16_368;
 
+  /** A longer leaf has its own arrays, because it could leave half of a page empty. */
+  static final int SLOT_BYTES_MAX = PAGE_BYTES / 2;
+
   private static final int SLAB_PAGES = 16;
   private static final int PAGE_SLOTS_MAX = 64;
 
@@ -50,7 +53,7 @@ final class Slots {
     }
   }
 
-  /** Returns the size of the slot for content of this length, which is at most a page. */
+  /** Returns the size of the slot for content of this length, which must fit the largest slot. */
   static int slotBytes(int length) {
     int slots = Math.min(PAGE_SLOTS_MAX, PAGE_BYTES / Math.max(1, length));
     // Four significant bits leave at most an eighth of a small slot empty, with few sizes.

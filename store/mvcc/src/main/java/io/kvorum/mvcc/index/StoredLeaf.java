@@ -10,8 +10,11 @@ import java.util.Arrays;
  * <p>The lock is held only to copy or change one leaf, or by the writer to move a page of them.
  */
 final class StoredLeaf extends Node {
-  /** This object, its separator and its share of its page and of the nodes above. */
-  private static final int OVERHEAD_BYTES = 160;
+  /** This object, and its share of its page and of the nodes above, without its separator. */
+  private static final int OVERHEAD_BYTES = 128;
+
+  /** The objects around the bytes of a leaf without a slot. */
+  private static final int UNSTORED_BYTES = 128;
 
   private static final int CACHE_LINE_BYTES = 64;
 
@@ -63,8 +66,11 @@ final class StoredLeaf extends Node {
   long heapBytes() {
     synchronized (slots.lock(lock)) {
       int length = prefixBytes + entryBytes;
-      long slotBytes = length > Slots.PAGE_BYTES ? length : Slots.slotBytes(length);
-      long bytes = OVERHEAD_BYTES + slotBytes;
+      long slotBytes =
+          length > Slots.SLOT_BYTES_MAX
+              ? UNSTORED_BYTES + Integer.BYTES * size + length
+              : Slots.slotBytes(length);
+      long bytes = OVERHEAD_BYTES + slotBytes + (spill == null ? 0 : Integer.BYTES * size);
       for (int i = 0; spill != null && i < size; i++) {
         bytes += spill[i] == null ? 0 : spill[i].heapBytes();
       }
@@ -111,7 +117,7 @@ final class StoredLeaf extends Node {
 
   private boolean fits(int length) {
     return unstored == null
-        && length <= Slots.PAGE_BYTES
+        && length <= Slots.SLOT_BYTES_MAX
         && Slots.slotBytes(length) == Slots.slotBytes(prefixBytes + entryBytes);
   }
 
@@ -120,7 +126,7 @@ final class StoredLeaf extends Node {
     int length = content.prefix().length + content.bytes();
     if (!fits(length)) {
       leaveSlot(content);
-      if (length <= Slots.PAGE_BYTES) {
+      if (length <= Slots.SLOT_BYTES_MAX) {
         slots.allocate(this, length);
         unstored = null;
       }
@@ -191,10 +197,6 @@ final class StoredLeaf extends Node {
 
   int size() {
     return size;
-  }
-
-  int bytes() {
-    return entryBytes;
   }
 
   /** Whether each key has exactly one revision, a put, so that nothing can be compacted. */

@@ -330,7 +330,8 @@ final class Rewriter {
     }
 
     private void step() {
-      if (stopping) {
+      // After an install, the liveness would keep the former index on the heap.
+      if (stopping || resets != chain.resets()) {
         throw new Abandoned();
       }
       pace.step();

@@ -1,15 +1,15 @@
 package io.kvorum.mvcc.store;
 
-import io.kvorum.mvcc.Record;
 import io.kvorum.mvcc.RevisionLog;
 import io.kvorum.mvcc.RevisionSet;
-import java.util.Arrays;
+import io.kvorum.mvcc.index.DropSink;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -141,28 +141,29 @@ final class Compactor implements AutoCloseable {
     next();
   }
 
-  /** How many revisions were taken out. Their bytes are those of the state at the beginning, which later rewrites cannot take away while it is pinned. */
+  /** Returns how many revisions were taken out. */
   private long index() {
     VersionedStore.PassStart start = store.beginPass();
     StoreView pinned = start.pinned();
     if (pinned == null) {
       return 0;
     }
-    long removed = 0;
+    AtomicLong removed = new AtomicLong();
     long generation = start.generation();
     try {
       long number = start.number();
       OptionalLong earlierFloor = hashes.earlierFloor(pinned.floor());
       RevisionSet died = new RevisionSet(pinned.floor());
-      Dropped dropped = new Dropped();
+      DropSink dropped =
+          (main, _) -> {
+            died.add(main);
+            removed.setPlain(removed.getPlain() + 1);
+          };
       byte[] next = null;
       do {
         long begin = System.nanoTime();
-        next = store.compactIndex(next, pinned.floor(), dropped::add, generation);
+        next = store.compactIndex(next, dropped, start);
         long slice = System.nanoTime() - begin;
-        removed += dropped.size();
-        dropped.addTo(died);
-        store.dropped(dropped.takeBytes(pinned.log()), generation);
         if (next != null) {
           LockSupport.parkNanos(Math.min(slice, PAUSE_NANOS_MAX));
         }
@@ -175,7 +176,7 @@ final class Compactor implements AutoCloseable {
     } finally {
       pinned.release();
     }
-    return removed;
+    return removed.get();
   }
 
   @Override
@@ -196,45 +197,6 @@ final class Compactor implements AutoCloseable {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    }
-  }
-
-  /** Revisions that a slice took out of the index; their records are looked at outside the lock. */
-  static final class Dropped {
-    private static final int FIRST_CAPACITY = 1024;
-
-    private long[] mains = new long[FIRST_CAPACITY];
-    private int[] subs = new int[FIRST_CAPACITY];
-    private int size;
-
-    void add(long main, int sub) {
-      if (size == mains.length) {
-        mains = Arrays.copyOf(mains, size * 2);
-        subs = Arrays.copyOf(subs, size * 2);
-      }
-      mains[size] = main;
-      subs[size++] = sub;
-    }
-
-    int size() {
-      return size;
-    }
-
-    void addTo(RevisionSet set) {
-      for (int i = 0; i < size; i++) {
-        set.add(mains[i]);
-      }
-    }
-
-    /** Bytes of the records; forgets them. */
-    long takeBytes(RevisionLog.View view) {
-      long bytes = 0;
-      for (int i = 0; i < size; i++) {
-        Record record = view.find(mains[i], subs[i]);
-        bytes += record == null ? 0 : record.length();
-      }
-      size = 0;
-      return bytes;
     }
   }
 }

@@ -24,6 +24,17 @@ final class StoreView {
     this.floor = floor;
   }
 
+  /** Returns a view that only tells the revisions of another one, and that nobody can acquire. */
+  static StoreView released(IndexView empty, StoreView former) {
+    StoreView view = new StoreView(empty, former.log, former.revision, former.floor);
+    view.holders.set(0);
+    return view;
+  }
+
+  boolean isReleased() {
+    return holders.get() == 0;
+  }
+
   IndexView index() {
     return index;
   }

@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
@@ -39,7 +40,7 @@ import java.util.function.Consumer;
  * The store over a revision log.
  *
  * <p>The apply thread alone changes keys, revision and floor. It shares the index with the compactor under one lock, held for a transaction or a publish, so
- * never across a thread hop. Readers do not take it: they pin the published view.
+ * never across a thread hop. Readers pin the published view, and wait for the lock only while a snapshot replaces a large index.
  */
 public final class VersionedStore implements MvccStore {
   private static final long FIRST_REVISION = 1;
@@ -48,8 +49,12 @@ public final class VersionedStore implements MvccStore {
   /** Each change may split a leaf of the index while the published view holds the original. Without this bound a large batch could double the index. */
   private static final int UNPUBLISHED_INDEX_CHANGES_MAX = 1_024;
 
-  /** Dead records that are collected while the index is built, before their bytes are added up. */
-  private static final int DEAD_RECORDS_MAX = 4_096;
+  /** A snapshot's data may take half of the heap, so the present data can stay beside it only up to this fraction. */
+  private static final int KEPT_DURING_INSTALL_DIVISOR = 8;
+
+  private static final int LISTED_LEASED_KEYS_DIVISOR = 32;
+
+  private static final long GENERATION_CHECK_MILLIS = 10;
 
   private final RevisionLog log;
   private final WorkListener work;
@@ -86,9 +91,6 @@ public final class VersionedStore implements MvccStore {
 
   private boolean inTransaction;
   private int changesSinceIndexPublished;
-
-  /** What the running compaction pass has removed from the index. Its view holds that heap until the pass ends. */
-  private long compactedIndexBytes;
 
   private long leasedKeyBytes;
   private volatile long heapBytes;
@@ -181,36 +183,29 @@ public final class VersionedStore implements MvccStore {
     hashes.clear();
     checkpoint =
         manifest == null ? Checkpoint.NONE : new Checkpoint(manifest.index(), manifest.term(), manifest.revision(), manifest.machineState());
-    Compactor.Dropped dead = new Compactor.Dropped();
-    AtomicLong deadBytes = new AtomicLong();
+    AtomicLong recordedBytes = new AtomicLong();
+    LeasedKeys keys = new LeasedKeys(Runtime.getRuntime().maxMemory() / LISTED_LEASED_KEYS_DIVISOR);
     RevisionLog.View view = log.view();
     try {
-      DropSink measured =
-          (main, sub) -> {
-            if (dead.size() == DEAD_RECORDS_MAX) {
-              deadBytes.addAndGet(dead.takeBytes(view));
-            }
-            dead.add(main, sub);
-          };
-      IndexBuilder builder = new IndexBuilder(floor, measured);
-      LeasedKeys keys = new LeasedKeys();
+      IndexBuilder builder = new IndexBuilder(floor, DropSink.NONE);
       work.begin(WorkStep.INDEX, log.sizeBytes());
       view.forEachKey(
           (key, main, sub, tombstone, lease, recordBytes) -> {
             keys.add(key, builder.add(key, main, sub, tombstone, recordBytes), tombstone, lease);
+            recordedBytes.setPlain(recordedBytes.getPlain() + recordBytes);
             work.advance(WorkStep.INDEX, recordBytes);
           });
       index = builder.build();
-      leased = keys.done();
     } catch (IllegalArgumentException e) {
       view.close();
       throw new StoreCorruptException(directory, e.getMessage());
     }
-    if (dead.size() > 0) {
+    long deadBytes = recordedBytes.get() - index.storedBytes();
+    if (deadBytes > 0) {
       compactor.request();
     }
-    inUseBytes.set(log.sizeBytes() - deadBytes.get() - dead.takeBytes(view));
-    compactedIndexBytes = 0;
+    inUseBytes.set(log.sizeBytes() - deadBytes);
+    leased = keys.done();
     leasedKeyBytes = leased.heapBytes();
     updateHeapBytes();
     try {
@@ -295,7 +290,7 @@ public final class VersionedStore implements MvccStore {
   }
 
   private void updateHeapBytes() {
-    heapBytes = index.heapBytes() + compactedIndexBytes + leasedKeyBytes;
+    heapBytes = index.heapBytes() + leasedKeyBytes;
   }
 
   @Override
@@ -379,7 +374,7 @@ public final class VersionedStore implements MvccStore {
     changesSinceIndexPublished = 0;
     records.published(next);
     publishedKeys = new DiskSpace.Keys(index.live(), index.liveKeyBytes(), index.longestKeyBytes());
-    if (before != null) {
+    if (before != null && !before.isReleased()) {
       before.release();
     }
   }
@@ -398,7 +393,14 @@ public final class VersionedStore implements MvccStore {
   StoreView pin() {
     StoreView newest = published;
     while (newest != null && !newest.acquire()) {
-      // It was replaced between the two steps: the next one is there already.
+      if (newest == published) {
+        // It stands in for a state that an install has withdrawn, and the install holds the lock.
+        if (writer.isHeldByCurrentThread()) {
+          throw new IllegalStateException("an install cannot read the state that it has withdrawn");
+        }
+        writer.lock();
+        writer.unlock();
+      }
       newest = published;
     }
     return newest;
@@ -443,15 +445,43 @@ public final class VersionedStore implements MvccStore {
   }
 
   /** One slice of an index compaction; null also when the state was replaced since the pass began. */
-  byte[] compactIndex(byte[] from, long at, DropSink sink, long passGeneration) {
-    writer.lock();
+  byte[] compactIndex(byte[] from, DropSink sink, PassStart pass) {
+    if (!lockDuring(pass.generation())) {
+      return null;
+    }
     try {
-      long before = index.heapBytes();
-      byte[] next = passGeneration == generation ? index.compact(from, at, sink) : null;
-      compactedIndexBytes += before - index.heapBytes();
+      long before = index.storedBytes();
+      byte[] next = index.compact(from, pass.pinned().floor(), sink);
+      inUseBytes.addAndGet(index.storedBytes() - before);
+      // These views would hold the original of every pruned leaf, which could double the index.
+      if (pass.pinned() != published) {
+        pass.pinned().advanceIndex(index.current());
+      }
+      if (!unpublished && published != null) {
+        published.advanceIndex(index.current());
+      }
+      updateHeapBytes();
       return next;
     } finally {
       writer.unlock();
+    }
+  }
+
+  /** Takes the lock unless the state is replaced first. A pass must not wait through an install, because it holds the former index. */
+  private boolean lockDuring(long passGeneration) {
+    try {
+      while (passGeneration == generation) {
+        if (writer.tryLock(GENERATION_CHECK_MILLIS, TimeUnit.MILLISECONDS)) {
+          if (passGeneration == generation) {
+            return true;
+          }
+          writer.unlock();
+        }
+      }
+      return false;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("the compaction pass was interrupted", e);
     }
   }
 
@@ -472,27 +502,11 @@ public final class VersionedStore implements MvccStore {
     return generation;
   }
 
-  /** Counts off records that the index no longer names. */
-  void dropped(long bytes, long passGeneration) {
-    writer.lock();
-    try {
-      inUseBytes.addAndGet(passGeneration == generation ? -bytes : 0);
-    } finally {
-      writer.unlock();
-    }
-  }
-
   /** A pass has taken the whole index to a floor. */
   void indexed(long at, RevisionLog.Progress pass, long passGeneration) {
-    writer.lock();
-    try {
-      if (passGeneration == generation) {
-        indexedFloor = at;
-        indexedPass = pass;
-        compactedIndexBytes = 0;
-        updateHeapBytes();
-      }
-    } finally {
+    if (lockDuring(passGeneration)) {
+      indexedFloor = at;
+      indexedPass = pass;
       writer.unlock();
     }
   }
@@ -629,7 +643,7 @@ public final class VersionedStore implements MvccStore {
     if (keys == null) {
       throw new IllegalStateException("the list of leased keys is kept until the first transaction only");
     }
-    keys.forEach(keyAndLease);
+    keys.forEach(log, keyAndLease);
   }
 
   @Override
@@ -683,10 +697,27 @@ public final class VersionedStore implements MvccStore {
       log.install(receivedDirectory);
       generation = generation + 1;
       unpublished = false;
+      if (heapBytes > Runtime.getRuntime().maxMemory() / KEPT_DURING_INSTALL_DIVISOR) {
+        withdraw();
+      }
       load(receivedDirectory, beforePublish);
     } finally {
+      if (published != null && published.isReleased()) {
+        // The load has failed, so the readers that wait for it find the store closed.
+        published = null;
+      }
       writer.unlock();
     }
+  }
+
+  /** Lets go of the index, because the heap may not hold two. New readers wait in {@link #pin} for the next one. */
+  private void withdraw() {
+    StoreView former = published;
+    index = new KeyIndex();
+    leased = null;
+    published = StoreView.released(index.current(), former);
+    records.published(published);
+    former.release();
   }
 
   @Override

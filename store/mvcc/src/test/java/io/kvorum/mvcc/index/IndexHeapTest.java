@@ -137,6 +137,78 @@ class IndexHeapTest {
     assertThat(index.heapBytes() / keys).isLessThan((keyBytes + 10) * 3 / 2);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"a", "z"})
+  void aShortKeyDoesNotExpandALeafOfLongKeys(String shortKey) {
+    int keyBytes = 100_000;
+    allocatedByWriting(IntStream.range(0, 40).mapToObj(i -> prefixed('p', keyBytes, i)).toList());
+    long before = index.heapBytes();
+    assertThat(allocatedByWriting(List.of(shortKey.getBytes(UTF_8)))).isLessThan(3L * keyBytes);
+    assertThat(index.heapBytes()).isLessThan(before + 1_000);
+    assertThat(TreeInvariants.check(index.current())).isEqualTo(41);
+  }
+
+  @Test
+  void aCompactionDoesNotMergeLeavesWithDifferentLongPrefixes() {
+    int keyBytes = 100_000;
+    for (char letter = 'a'; letter <= 'b'; letter++) {
+      for (int i = 0; i < 64; i++) {
+        index.seek(prefixed(letter, keyBytes, i), new RevisionCursor());
+        index.add(++main, 0, i >= 20, 100);
+      }
+    }
+    index.compact(null, main + 1, DropSink.NONE);
+    assertThat(index.heapBytes()).isLessThan(3L * keyBytes);
+    assertThat(TreeInvariants.check(index.current())).isEqualTo(40);
+  }
+
+  @Test
+  void deletesAddAFewBytesToEachKeyWhateverItsRevisions() {
+    int keys = 200;
+    for (int revisions = 1; revisions <= 66; revisions++) {
+      KeyIndex deleted = new KeyIndex();
+      for (int i = 0; i < keys * revisions; i++) {
+        deleted.seek(prefixed('p', 9_000, i % keys), new RevisionCursor());
+        deleted.add(++main, 0, false, 100);
+      }
+      long before = deleted.heapBytes();
+      for (int i = 0; i < keys; i++) {
+        deleted.seek(prefixed('p', 9_000, i), new RevisionCursor());
+        deleted.add(++main, 0, true, 10);
+      }
+      assertThat(deleted.heapBytes() - before).as("%s revisions", revisions).isLessThan(8L * keys);
+    }
+  }
+
+  @Test
+  void millionsOfRevisionsOfOneKeyAreNeverCopiedAtOnce() {
+    int revisions = 1_000_000;
+    byte[] key = key(0);
+    RevisionCursor at = new RevisionCursor();
+    for (int i = 0; i < revisions; i++) {
+      index.seek(key, at);
+      index.add(++main, i % 3, false, i);
+    }
+    IndexView before = index.current();
+    long floor = 100_001;
+    index.compact(null, floor, DropSink.NONE);
+
+    assertThat(bytes(reachable(List.of(index, before)))).isLessThan(17L * revisions);
+    assertThat(index.heapBytes()).isCloseTo(bytes(reachable(index)), withinPercentage(3));
+    assertThat(index.current().find(key, floor - 1, at)).isFalse();
+    for (long revision = floor; revision <= main; revision += 101) {
+      index.current().find(key, revision, at);
+      assertThat(new long[] {at.main(), at.sub(), at.length()})
+          .isEqualTo(new long[] {revision, (revision - 2) % 3, revision - 2});
+    }
+  }
+
+  private static byte[] prefixed(char letter, int prefixBytes, int number) {
+    byte[] key = new byte[prefixBytes + Integer.BYTES];
+    Arrays.fill(key, (byte) letter);
+    return ByteBuffer.wrap(key).putInt(prefixBytes, number).array();
+  }
+
   @Test
   void eachSliceOfACompactionReturnsItsHeap() {
     fill();
@@ -155,12 +227,12 @@ class IndexHeapTest {
     assertThat(TreeInvariants.check(index.current())).isEqualTo(KEYS / 10);
   }
 
-  private static long bytes(IdentityHashMap<Object, Long> objects) {
+  static long bytes(IdentityHashMap<Object, Long> objects) {
     return objects.values().stream().mapToLong(Long::longValue).sum();
   }
 
   /** Returns the objects that a root holds, with their sizes under compressed references. */
-  private static IdentityHashMap<Object, Long> reachable(Object root) {
+  static IdentityHashMap<Object, Long> reachable(Object root) {
     IdentityHashMap<Object, Long> sizes = new IdentityHashMap<>();
     Deque<Object> open = new ArrayDeque<>(List.of(root));
     while (!open.isEmpty()) {

@@ -67,7 +67,7 @@ class CompactionOverlapTest {
     }
   }
 
-  /** The log, with {@link #duringPass} run once when the compactor looks at the first record that it took out. */
+  /** The log, with {@link #duringPass} run once when the compactor has pruned the index and hashes the records. */
   private RevisionLog watched(RevisionLog log) {
     return proxy(RevisionLog.class, log);
   }
@@ -78,7 +78,7 @@ class CompactionOverlapTest {
             type.getClassLoader(),
             new Class<?>[] {type},
             (self, method, arguments) -> {
-              if (method.getName().equals("find") && Thread.currentThread().getName().equals("mvcc-compactor")) {
+              if (method.getName().equals("forEachVerified") && Thread.currentThread().getName().equals("mvcc-compactor")) {
                 Runnable action = duringPass.getAndSet(null);
                 if (action != null) {
                   action.run();
