@@ -15,11 +15,9 @@ import io.kvorum.server.cluster.Members;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.kernel.DataSize;
 import io.kvorum.server.kernel.Kernel;
-import io.kvorum.server.propose.HeapQuota;
 import java.io.File;
 import java.io.IOException;
 import java.util.Optional;
-import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -27,7 +25,7 @@ import java.util.function.Supplier;
  * What a member is and holds.
  *
  * @param last newest entry of its log
- * @param leases the number of leases
+ * @param heapBytes the heap that counts against the memory quota
  * @param startedMillis when the process started, since 1970
  * @param clockMillis the wall clock, since 1970
  */
@@ -39,7 +37,7 @@ public record Description(
     Certificates certificates,
     DataFiles files,
     Supplier<SegmentedLog.Position> last,
-    IntSupplier leases,
+    LongSupplier heapBytes,
     long startedMillis,
     Supplier<Optional<Handover>> handover,
     LongSupplier clockMillis) {
@@ -90,7 +88,7 @@ public record Description(
         .setDiskFree(disk.getUsableSpace())
         .setDiskTotal(disk.getTotalSpace())
         .setDiskReserve(kernel.store().diskSpace().reserveBytes())
-        .setHeapData(HeapQuota.usedBytes(kernel.store().heapBytes(), leases.getAsInt()))
+        .setHeapData(heapBytes.getAsLong())
         .setHeapQuota(MemoryShares.ofProcess().dataBytes())
         .build();
   }

@@ -80,7 +80,8 @@ public final class Access {
       return new Principal(state::view, certified, ByteString.EMPTY);
     }
     String name = view.enabled() ? caller().name() : "";
-    return new Principal(state::view, name, view.users().getOrDefault(name, User.getDefaultInstance()).getPassword());
+    User user = view.findUser(name);
+    return new Principal(state::view, name, user == null ? ByteString.EMPTY : user.getPassword());
   }
 
   /** The user of a token; empty when the token is null or not valid. */

@@ -299,7 +299,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     if (!view.enabled()) {
       return EtcdError.AUTHENTICATION_IS_NOT_ENABLED;
     }
-    User user = view.users().get(request.getName());
+    User user = view.findUser(request.getName());
     if (user == null) {
       return EtcdError.AUTHENTICATION_FAILED;
     }

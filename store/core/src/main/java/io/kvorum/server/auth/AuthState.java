@@ -3,7 +3,6 @@ package io.kvorum.server.auth;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.client.EtcdError;
-import io.kvorum.protocol.authpb.Role;
 import io.kvorum.protocol.authpb.User;
 import io.kvorum.protocol.etcdserverpb.AlarmRequest;
 import io.kvorum.protocol.etcdserverpb.AuthDisableResponse;
@@ -22,8 +21,6 @@ import io.kvorum.server.apply.LeaseState;
 import io.kvorum.server.apply.RequestKind;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
@@ -61,15 +58,17 @@ public final class AuthState implements AuthRules, MetricSource {
     this.listener = listener;
   }
 
-  private void publish(AuthView after) {
+  private void publish(AuthView after, boolean mayEndAccess) {
     AuthView before = view;
     view = after;
-    if (after != before && after.enabled()) {
-      AccessChange change = new AccessChange(before, after);
-      if (change.affectsAnybody()) {
-        listener.accept(change);
-      }
+    if (after != before && after.enabled() && mayEndAccess) {
+      listener.accept(new AccessChange(before, after));
     }
+  }
+
+  /** Estimates the heap that users, roles and permissions take. Any thread. */
+  public long heapBytes() {
+    return view.heapBytes();
   }
 
   AuthView view() {
@@ -127,7 +126,7 @@ public final class AuthState implements AuthRules, MetricSource {
       if (step.userChanged() != null) {
         tokens.userChanged(step.userChanged());
       }
-      publish(step.after());
+      publish(step.after(), !request.hasAuthUserAdd() && !request.hasAuthRoleAdd());
     }
     return new Outcome(step.answer(), step.refusal());
   }
@@ -174,7 +173,7 @@ public final class AuthState implements AuthRules, MetricSource {
     if (request.getHeader().getAuthRevision() != now.revision()) {
       return Step.refused(EtcdError.REVISION_OF_AUTH_STORE_IS_OLD);
     }
-    User user = now.users().get(login.getName());
+    User user = now.findUser(login.getName());
     if (user == null) {
       return Step.refused(EtcdError.AUTHENTICATION_FAILED);
     }
@@ -195,7 +194,9 @@ public final class AuthState implements AuthRules, MetricSource {
   /** Returns all users and roles. Any thread. */
   public StoredAuth stored() {
     AuthView now = view;
-    return StoredAuth.newBuilder().setEnabled(now.enabled()).setRevision(now.revision()).addAllUsers(now.users().values()).addAllRoles(now.roles().values()).build();
+    StoredAuth.Builder stored = StoredAuth.newBuilder().setEnabled(now.enabled()).setRevision(now.revision()).addAllUsers(now.users().values());
+    now.roles().values().forEach(role -> stored.addRoles(role.toRole()));
+    return stored.build();
   }
 
   /** Whether the user has the root role. */
@@ -212,12 +213,10 @@ public final class AuthState implements AuthRules, MetricSource {
       return;
     }
     try {
-      StoredAuth stored = StoredAuth.parseFrom(bytes);
-      SortedMap<String, User> storedUsers = new TreeMap<>();
-      stored.getUsersList().forEach(user -> storedUsers.put(user.getName().toStringUtf8(), user));
-      SortedMap<String, Role> storedRoles = new TreeMap<>();
-      stored.getRolesList().forEach(role -> storedRoles.put(role.getName().toStringUtf8(), role));
-      publish(new AuthView(stored.getEnabled(), stored.getRevision(), storedUsers, storedRoles));
+      StoredAuth restored = StoredAuth.parseFrom(bytes);
+      if (!restored.equals(stored())) {
+        publish(AuthView.of(restored), true);
+      }
     } catch (InvalidProtocolBufferException damaged) {
       throw new IllegalStateException("the checkpoint's users and roles cannot be read", damaged);
     }

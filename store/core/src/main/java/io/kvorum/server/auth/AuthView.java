@@ -3,36 +3,87 @@ package io.kvorum.server.auth;
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.authpb.Role;
 import io.kvorum.protocol.authpb.User;
-import java.util.ArrayList;
-import java.util.Collections;
+import io.kvorum.protocol.internal.StoredAuth;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 
-/** All users and roles at one auth revision. Immutable; what a user may do is worked out once and kept. */
+/** All users and roles at one auth revision. Immutable; a changed copy shares all that has not changed. */
 final class AuthView {
   /** Name of the user and of the role that may do everything. */
   static final String ROOT = "root";
 
   private static final long FIRST_REVISION = 1;
 
+  /** The objects of a user, role or permission. They count twice, because installing a snapshot builds a second view. */
+  private static final int OBJECT_BYTES = 2 * 256;
+
+  /** Those of one role of one user. */
+  private static final int HOLDER_BYTES = 2 * 112;
+
+  /** Names and keys are held in two forms by each of those views, and the checkpoint is copied while it is written or read. */
+  private static final int COPIES = 8;
+
+  /** Every user can have its own combination of large roles, so the cache keeps only one range for this many bytes of the view. */
+  private static final int BYTES_PER_CACHED_RANGE = 64;
+
+  private static final int CACHED_RANGES_MIN = 100_000;
+
+  private record Holder(String role, String user) {}
+
   private final boolean enabled;
   private final long revision;
-  private final SortedMap<String, User> users;
-  private final SortedMap<String, Role> roles;
-  private final Map<String, Permissions> permissions = new ConcurrentHashMap<>();
+  private final SortedTree<String, User> users;
+  private final SortedTree<String, RoleGrants> roles;
 
-  AuthView(boolean enabled, long revision, SortedMap<String, User> users, SortedMap<String, Role> roles) {
+  /** Finds the users of a role. */
+  private final SortedTree<Holder, Boolean> holders;
+
+  private final long heapBytes;
+  private final Map<String, Permissions> permissions = new ConcurrentHashMap<>();
+  private final AtomicLong cachedRanges = new AtomicLong();
+
+  private AuthView(boolean enabled, long revision, SortedTree<String, User> users, SortedTree<String, RoleGrants> roles, SortedTree<Holder, Boolean> holders, long heapBytes) {
     this.enabled = enabled;
     this.revision = revision;
     this.users = users;
     this.roles = roles;
+    this.holders = holders;
+    this.heapBytes = heapBytes;
   }
 
   static AuthView empty() {
-    return new AuthView(false, FIRST_REVISION, Collections.emptySortedMap(), Collections.emptySortedMap());
+    SortedTree<Holder, Boolean> holders = new SortedTree<>(Comparator.comparing(Holder::role).thenComparing(Holder::user));
+    return new AuthView(false, FIRST_REVISION, new SortedTree<>(String::compareTo), new SortedTree<>(String::compareTo), holders, 0);
+  }
+
+  static AuthView of(StoredAuth stored) {
+    AuthView view = empty();
+    for (User user : stored.getUsersList()) {
+      view = view.with(user);
+    }
+    for (Role role : stored.getRolesList()) {
+      view = view.with(RoleGrants.of(role));
+    }
+    return view.at(stored.getEnabled(), stored.getRevision());
+  }
+
+  /** Estimates the heap of a user, role or permission whose encoding has this length. */
+  static long heapBytes(int encodedBytes) {
+    return OBJECT_BYTES + (long) COPIES * encodedBytes;
+  }
+
+  private static long heapBytes(User user) {
+    return user == null ? 0 : heapBytes(user.getSerializedSize()) + (long) HOLDER_BYTES * user.getRolesCount();
+  }
+
+  long heapBytes() {
+    return heapBytes;
   }
 
   boolean enabled() {
@@ -43,49 +94,71 @@ final class AuthView {
     return revision;
   }
 
-  /** By name. */
-  SortedMap<String, User> users() {
-    return Collections.unmodifiableSortedMap(users);
+  /** Returns null if there is no such user. */
+  User findUser(String name) {
+    return users.get(name);
   }
 
   /** By name. */
-  SortedMap<String, Role> roles() {
-    return Collections.unmodifiableSortedMap(roles);
+  SortedTree<String, User> users() {
+    return users;
+  }
+
+  /** By name. */
+  SortedTree<String, RoleGrants> roles() {
+    return roles;
   }
 
   AuthView on() {
-    return new AuthView(true, revision, users, roles);
+    return at(true, revision);
   }
 
   AuthView off() {
-    return new AuthView(false, revision + 1, users, roles);
+    return at(false, revision + 1);
+  }
+
+  private AuthView at(boolean newEnabled, long newRevision) {
+    return new AuthView(newEnabled, newRevision, users, roles, holders, heapBytes);
   }
 
   AuthView with(User user) {
-    SortedMap<String, User> changed = new TreeMap<>(users);
-    changed.put(user.getName().toStringUtf8(), user);
-    return new AuthView(enabled, revision + 1, changed, roles);
+    return replacing(user.getName().toStringUtf8(), user);
   }
 
   AuthView withoutUser(String name) {
-    SortedMap<String, User> changed = new TreeMap<>(users);
-    changed.remove(name);
-    return new AuthView(enabled, revision + 1, changed, roles);
+    return replacing(name, null);
   }
 
-  AuthView with(Role role) {
-    SortedMap<String, Role> changed = new TreeMap<>(roles);
-    changed.put(role.getName().toStringUtf8(), role);
-    return new AuthView(enabled, revision + 1, users, changed);
+  /** @param user null removes the user */
+  private AuthView replacing(String name, User user) {
+    User former = users.get(name);
+    Set<String> lost = new HashSet<>(former == null ? List.of() : former.getRolesList());
+    SortedTree<Holder, Boolean> changed = holders;
+    for (String role : user == null ? Set.<String>of() : new HashSet<>(user.getRolesList())) {
+      changed = lost.remove(role) ? changed : changed.with(new Holder(role, name), true);
+    }
+    for (String role : lost) {
+      changed = changed.without(new Holder(role, name));
+    }
+    long bytes = heapBytes + heapBytes(user) - heapBytes(former);
+    return new AuthView(enabled, revision + 1, user == null ? users.without(name) : users.with(name, user), roles, changed, bytes);
+  }
+
+  AuthView with(RoleGrants role) {
+    String name = role.name();
+    RoleGrants former = roles.get(name);
+    long bytes = heapBytes + role.heapBytes() - (former == null ? 0 : former.heapBytes());
+    return new AuthView(enabled, revision + 1, users, roles.with(name, role), holders, bytes);
   }
 
   /** The role goes, and every user loses it. */
   AuthView withoutRole(String name) {
-    SortedMap<String, Role> left = new TreeMap<>(roles);
-    left.remove(name);
-    SortedMap<String, User> changed = new TreeMap<>(users);
-    changed.replaceAll((user, value) -> value.getRolesList().contains(name) ? withoutRole(value, name) : value);
-    return new AuthView(enabled, revision + 1, changed, left);
+    AuthView view = new AuthView(enabled, revision, users, roles.without(name), holders, heapBytes - roles.get(name).heapBytes());
+    Holder first = new Holder(name, "");
+    for (Holder holder = holders.ceilingKey(first); holder != null && holder.role.equals(name); holder = view.holders.ceilingKey(first)) {
+      view = view.replacing(holder.user, withoutRole(users.get(holder.user), name));
+    }
+    return view.at(enabled, revision + 1);
   }
 
   static User withoutRole(User user, String role) {
@@ -99,19 +172,20 @@ final class AuthView {
 
   /** Null for a user that does not exist. */
   Permissions permissions(String name) {
-    User user = users.get(name);
-    return user == null ? null : permissions.computeIfAbsent(name, ignored -> permissions(user));
-  }
-
-  private Permissions permissions(User user) {
-    List<Role> held = new ArrayList<>();
-    for (String name : user.getRolesList()) {
-      Role role = roles.get(name);
-      if (role != null) {
-        held.add(role);
-      }
+    Permissions cached = permissions.get(name);
+    User user = cached == null ? users.get(name) : null;
+    if (user == null) {
+      return cached;
     }
-    return Permissions.of(user.getRolesList().contains(ROOT), held);
+    List<Permissions> held = user.getRolesList().stream().map(roles::get).filter(Objects::nonNull).map(RoleGrants::ranges).toList();
+    Permissions all = Permissions.union(user.getRolesList().contains(ROOT), held);
+    long ownRanges = held.size() == 1 ? 0 : all.read().size() + all.write().size();
+    if (cachedRanges.addAndGet(ownRanges) > CACHED_RANGES_MIN + heapBytes / BYTES_PER_CACHED_RANGE) {
+      permissions.clear();
+      cachedRanges.set(ownRanges);
+    }
+    permissions.put(name, all);
+    return all;
   }
 
   /** Whether the caller has the root role; null, or the refusal. The age of its credentials does not matter here, as in etcd. */

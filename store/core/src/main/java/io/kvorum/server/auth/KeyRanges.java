@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** A set of keys as sorted, disjoint, merged intervals, so that a range is covered exactly when one interval covers it. Immutable. */
 final class KeyRanges {
@@ -57,6 +58,10 @@ final class KeyRanges {
 
   int size() {
     return starts.length;
+  }
+
+  Stream<Range> ranges() {
+    return IntStream.range(0, starts.length).mapToObj(i -> new Range(starts[i], ends[i]));
   }
 
   List<KeySpan> spans() {

@@ -65,7 +65,7 @@ public final class Principal {
       return AUTH_ENABLED;
     }
     // Hashes are salted, so this also finds a user that a snapshot replaced under the same name.
-    User user = view.users().get(name);
+    User user = view.findUser(name);
     if (user != null && !passwordHash.isEmpty() && !passwordHash.equals(user.getPassword())) {
       return PASSWORD_CHANGED;
     }

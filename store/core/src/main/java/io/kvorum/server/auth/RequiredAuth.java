@@ -90,7 +90,7 @@ public final class RequiredAuth {
 
   private Optional<LogRequest.Builder> next(AuthView view, String password) {
     LogRequest.Builder step = LogRequest.newBuilder();
-    User root = view.users().get(ROOT);
+    User root = view.findUser(ROOT);
     if (root == null) {
       return Optional.of(
           step.setAuthUserAdd(

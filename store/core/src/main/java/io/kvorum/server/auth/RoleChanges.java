@@ -17,7 +17,6 @@ import io.kvorum.protocol.etcdserverpb.AuthRoleRevokePermissionRequest;
 import io.kvorum.protocol.etcdserverpb.AuthRoleRevokePermissionResponse;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.internal.LogRequest;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
@@ -27,9 +26,6 @@ final class RoleChanges {
       Permission.newBuilder().setPermType(Permission.Type.READWRITE).setRangeEnd(ByteString.copyFrom(new byte[1])).build();
 
   private static final Comparator<ByteString> BYTES = ByteString.unsignedLexicographicalComparator();
-
-  /** Ranges that begin with the same key stay in the order in which they were granted, as in etcd. */
-  private static final Comparator<Permission> BY_KEY = Comparator.comparing(Permission::getKey, BYTES);
 
   Step apply(AuthView now, LogRequest request, ResponseHeader header) {
     if (request.hasAuthRoleAdd()) {
@@ -42,7 +38,7 @@ final class RoleChanges {
       return get(now, request.getAuthRoleGet(), header);
     }
     if (request.hasAuthRoleList()) {
-      return Step.same(now, AuthRoleListResponse.newBuilder().setHeader(header).addAllRoles(now.roles().keySet()).build());
+      return Step.same(now, AuthRoleListResponse.newBuilder().setHeader(header).addAllRoles(now.roles().keys()).build());
     }
     return request.hasAuthRoleGrantPermission()
         ? grant(now, request.getAuthRoleGrantPermission(), header)
@@ -57,7 +53,7 @@ final class RoleChanges {
       return Step.refused(EtcdError.ROLE_NAME_ALREADY_EXISTS);
     }
     Role role = Role.newBuilder().setName(ByteString.copyFromUtf8(request.getName())).build();
-    return Step.to(now.with(role), AuthRoleAddResponse.newBuilder().setHeader(header).build());
+    return Step.to(now.with(RoleGrants.of(role)), AuthRoleAddResponse.newBuilder().setHeader(header).build());
   }
 
   private static Step delete(AuthView now, AuthRoleDeleteRequest request, ResponseHeader header) {
@@ -72,11 +68,11 @@ final class RoleChanges {
 
   /** What the root role may do does not depend on what was granted to it. */
   private static Step get(AuthView now, AuthRoleGetRequest request, ResponseHeader header) {
-    Role role = now.roles().get(request.getRole());
+    RoleGrants role = now.roles().get(request.getRole());
     if (role == null) {
       return Step.refused(EtcdError.ROLE_NAME_NOT_FOUND);
     }
-    List<Permission> shown = request.getRole().equals(AuthView.ROOT) ? List.of(EVERYTHING) : role.getKeyPermissionList();
+    List<Permission> shown = request.getRole().equals(AuthView.ROOT) ? List.of(EVERYTHING) : role.list();
     return Step.same(now, AuthRoleGetResponse.newBuilder().setHeader(header).addAllPerm(shown).build());
   }
 
@@ -89,30 +85,11 @@ final class RoleChanges {
     if (!isRange(permission.getKey(), permission.getRangeEnd())) {
       return Step.refused(EtcdError.INVALID_AUTH_MANAGEMENT);
     }
-    Role role = now.roles().get(request.getName());
+    RoleGrants role = now.roles().get(request.getName());
     if (role == null) {
       return Step.refused(EtcdError.ROLE_NAME_NOT_FOUND);
     }
-    List<Permission> permissions = new ArrayList<>(role.getKeyPermissionList());
-    int held = heldAt(permissions, permission.getKey(), permission.getRangeEnd());
-    if (held >= 0) {
-      permissions.set(held, permission);
-    } else {
-      permissions.add(permission);
-      permissions.sort(BY_KEY);
-    }
-    Role changed = role.toBuilder().clearKeyPermission().addAllKeyPermission(permissions).build();
-    return Step.to(now.with(changed), AuthRoleGrantPermissionResponse.newBuilder().setHeader(header).build());
-  }
-
-  /** Where this very range is, -1 when it is not there. */
-  private static int heldAt(List<Permission> permissions, ByteString key, ByteString end) {
-    for (int i = 0; i < permissions.size(); i++) {
-      if (permissions.get(i).getKey().equals(key) && permissions.get(i).getRangeEnd().equals(end)) {
-        return i;
-      }
-    }
-    return -1;
+    return Step.to(now.with(role.with(permission)), AuthRoleGrantPermissionResponse.newBuilder().setHeader(header).build());
   }
 
   private static boolean isRange(ByteString key, ByteString end) {
@@ -124,17 +101,14 @@ final class RoleChanges {
   }
 
   private static Step revoke(AuthView now, AuthRoleRevokePermissionRequest request, ResponseHeader header) {
-    Role role = now.roles().get(request.getRole());
+    RoleGrants role = now.roles().get(request.getRole());
     if (role == null) {
       return Step.refused(EtcdError.ROLE_NAME_NOT_FOUND);
     }
-    List<Permission> left = new ArrayList<>(role.getKeyPermissionList());
-    int held = heldAt(left, request.getKey(), request.getRangeEnd());
-    if (held < 0) {
+    RoleGrants changed = role.without(request.getKey(), request.getRangeEnd());
+    if (changed == null) {
       return Step.refused(EtcdError.PERMISSION_IS_NOT_GRANTED_TO_THE_ROLE);
     }
-    left.remove(held);
-    Role changed = role.toBuilder().clearKeyPermission().addAllKeyPermission(left).build();
     return Step.to(now.with(changed), AuthRoleRevokePermissionResponse.newBuilder().setHeader(header).build());
   }
 }

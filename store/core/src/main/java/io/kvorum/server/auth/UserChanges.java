@@ -46,7 +46,7 @@ final class UserChanges {
       return get(now, request.getAuthUserGet(), header);
     }
     if (request.hasAuthUserList()) {
-      return Step.same(now, AuthUserListResponse.newBuilder().setHeader(header).addAllUsers(now.users().keySet()).build());
+      return Step.same(now, AuthUserListResponse.newBuilder().setHeader(header).addAllUsers(now.users().keys()).build());
     }
     return null;
   }
@@ -81,7 +81,7 @@ final class UserChanges {
   }
 
   private static Step changePassword(AuthView now, AuthUserChangePasswordRequest request, ResponseHeader header) {
-    User user = now.users().get(request.getName());
+    User user = now.findUser(request.getName());
     if (user == null) {
       return Step.refused(EtcdError.USER_NAME_NOT_FOUND);
     }
@@ -111,7 +111,7 @@ final class UserChanges {
 
   /** The role root is there without having been created. */
   private static Step grant(AuthView now, AuthUserGrantRoleRequest request, ResponseHeader header) {
-    User user = now.users().get(request.getUser());
+    User user = now.findUser(request.getUser());
     if (user == null) {
       return Step.refused(EtcdError.USER_NAME_NOT_FOUND);
     }
@@ -127,7 +127,7 @@ final class UserChanges {
     if (now.enabled() && request.getName().equals(AuthView.ROOT) && request.getRole().equals(AuthView.ROOT)) {
       return Step.refused(EtcdError.INVALID_AUTH_MANAGEMENT);
     }
-    User user = now.users().get(request.getName());
+    User user = now.findUser(request.getName());
     if (user == null) {
       return Step.refused(EtcdError.USER_NAME_NOT_FOUND);
     }
@@ -138,7 +138,7 @@ final class UserChanges {
   }
 
   private static Step get(AuthView now, AuthUserGetRequest request, ResponseHeader header) {
-    User user = now.users().get(request.getName());
+    User user = now.findUser(request.getName());
     if (user == null) {
       return Step.refused(EtcdError.USER_NAME_NOT_FOUND);
     }

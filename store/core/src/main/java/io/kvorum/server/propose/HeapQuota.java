@@ -14,10 +14,10 @@ import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Rejects puts and lease grants before they are proposed while the key index and the leases exceed
- * their share of the heap. Once committed, such writes would crash every member with that heap
- * size, also at each restart. No alarm is raised: writes are accepted again as soon as a compaction
- * or the removal of leases has freed memory.
+ * Rejects requests that add to the key index, the leases, or the users and roles before they are
+ * proposed, while those exceed their share of the heap. Once committed, such writes would crash
+ * every member with that heap size, also at each restart. No alarm is raised: writes are accepted
+ * again as soon as a compaction or a removal has freed memory.
  */
 public final class HeapQuota extends ForwardingProposals {
   private static final Log LOG = Log.of(HeapQuota.class);
@@ -26,6 +26,11 @@ public final class HeapQuota extends ForwardingProposals {
    * The heap usage of a lease, with its entries in the lessor, the expiry queue and a checkpoint.
    */
   private static final long LEASE_BYTES = 250;
+
+  /** A bcrypt hash has 80 characters in a request, but a client may send any string. */
+  private static final int PASSWORD_HASH_CHARS_MAX = 128;
+
+  private static final String ROOT = "root";
 
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -38,7 +43,7 @@ public final class HeapQuota extends ForwardingProposals {
   /**
    * Creates a quota in front of {@code log}.
    *
-   * @param storeBytes the heap that the store's data takes
+   * @param storeBytes the heap that the store's data and the users and roles take
    * @param leases the number of leases
    */
   public HeapQuota(
@@ -68,16 +73,17 @@ public final class HeapQuota extends ForwardingProposals {
   @Override
   public <T> void propose(LogRequest.Builder request, Completion<T> completion) {
     long usedBytes = usedBytes(storeBytes.getAsLong(), leases.getAsInt());
-    if (usedBytes < limitBytes || PutCost.of(request) == 0) {
+    if (usedBytes < limitBytes || (PutCost.of(request) == 0 && !addsToAuth(request))) {
       log.propose(request, completion);
       return;
     }
     String reason =
-        "the key index and the leases take "
+        "the key index, leases, users and roles take "
             + MemoryShares.mebibytes(usedBytes)
             + " of heap, and this member allows "
             + MemoryShares.mebibytes(limitBytes)
-            + "; delete keys and compact, revoke leases, or raise the heap size of all members";
+            + "; delete keys and compact, revoke leases, delete users or roles,"
+            + " or raise the heap size of all members";
     warn(reason);
     completion.failed(
         Status.RESOURCE_EXHAUSTED
@@ -85,11 +91,31 @@ public final class HeapQuota extends ForwardingProposals {
             .asRuntimeException());
   }
 
+  /** Passwords can always be changed, and authentication can always be set up for root. */
+  private static boolean addsToAuth(LogRequest.Builder request) {
+    if (request.hasAuthUserAdd()) {
+      return !request.getAuthUserAdd().getName().equals(ROOT);
+    }
+    if (request.hasAuthRoleAdd()) {
+      return !request.getAuthRoleAdd().getName().equals(ROOT);
+    }
+    if (request.hasAuthUserGrantRole()) {
+      var grant = request.getAuthUserGrantRole();
+      return !grant.getUser().equals(ROOT) || !grant.getRole().equals(ROOT);
+    }
+    return request.hasAuthRoleGrantPermission()
+        || request.getAuthUserChangePassword().getHashedPassword().length()
+            > PASSWORD_HASH_CHARS_MAX;
+  }
+
   private void warn(String reason) {
     long now = nanoTime.getAsLong();
     long last = warnedNanos.get();
     if (now - last >= WARNING_INTERVAL_NANOS && warnedNanos.compareAndSet(last, now)) {
-      LOG.warn("refusing puts and lease grants: memory quota exceeded", "reason", reason);
+      LOG.warn(
+          "refusing puts, lease grants and new users, roles and permissions: memory quota exceeded",
+          "reason",
+          reason);
     }
   }
 }

@@ -370,8 +370,8 @@ class AuthStateTest {
 
     assertThat(restored.view().enabled()).isTrue();
     assertThat(restored.view().revision()).isEqualTo(revision());
-    assertThat(restored.view().users()).isEqualTo(log.auth.view().users());
-    assertThat(restored.view().roles()).isEqualTo(log.auth.view().roles());
+    assertThat(restored.stored()).isEqualTo(log.auth.stored());
+    assertThat(restored.heapBytes()).isEqualTo(log.auth.heapBytes());
     restored.restore(MachineState.getDefaultInstance());
     assertThat(restored.view().enabled()).isFalse();
     assertThat(restored.view().revision()).isEqualTo(1);

@@ -193,7 +193,7 @@ final class ClientServices {
             own.certificates,
             own.files,
             own.last,
-            replica.lessor()::size,
+            replica::heapBytes,
             ManagementFactory.getRuntimeMXBean().getStartTime(),
             own.slowLeader::handover,
             System::currentTimeMillis);

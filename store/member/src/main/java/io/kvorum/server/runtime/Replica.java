@@ -67,10 +67,10 @@ record Replica(
   static Replica open(Genesis genesis, MvccStore store, Ledger ledger, SimpleTokens tokens, Limits limits, Duration slowApply, Threads threads, RandomGenerator random, List<ChangeListener> more) {
     Members members = new Members(genesis);
     long dataBytes = MemoryShares.ofProcess().dataBytes();
-    Lessor lessor = new Lessor(System::nanoTime, new LeaseOwners(ledger, () -> HeapQuota.leaseCapacity(dataBytes, store.heapBytes())));
-    ledger.heap().count(() -> HeapQuota.usedBytes(store.heapBytes(), lessor.size()));
-    Alarms alarms = new Alarms();
     AuthState auth = new AuthState(tokens);
+    Lessor lessor = new Lessor(System::nanoTime, new LeaseOwners(ledger, () -> HeapQuota.leaseCapacity(dataBytes, store.heapBytes() + auth.heapBytes())));
+    ledger.heap().count(() -> HeapQuota.usedBytes(store.heapBytes() + auth.heapBytes(), lessor.size()));
+    Alarms alarms = new Alarms();
     StandbyState standby = new StandbyState();
     ApplyMeter meter = new ApplyMeter(slowApply);
     PendingCalls calls = new PendingCalls(genesis.memberId(), System.currentTimeMillis(), System::nanoTime, limits, meter.requests());
@@ -81,6 +81,11 @@ record Replica(
     List<ChangeListener> listeners = Stream.concat(Stream.of(watches, waits), more.stream()).toList();
     Machine machine = new Machine(new Machine.Parts(store, lessor, members, alarms, auth, standby), calls, listeners, meter, ResponseBudget.forWrites(ledger.heap()));
     return new Replica(store, members, lessor, alarms, auth, standby, tokens, calls, waits, watches, machine, meter, ledger, kernel);
+  }
+
+  /** Returns the heap that counts against the memory quota. */
+  long heapBytes() {
+    return HeapQuota.usedBytes(store.heapBytes() + auth.heapBytes(), lessor.size());
   }
 
   /** Everything as of one position in the log; only where that position cannot move: on the raft thread. */

@@ -70,7 +70,7 @@ final class Services {
     HeapQuota heapQuota =
         new HeapQuota(
             kernel.proposals(),
-            kernel.store()::heapBytes,
+            () -> kernel.store().heapBytes() + replica.auth().heapBytes(),
             replica.lessor()::size,
             dataBytes,
             System::nanoTime);
@@ -112,7 +112,7 @@ final class Services {
     StorageShares.Capacity capacity =
         new StorageShares.Capacity(
             () -> kernel.limits().quotaBytes(),
-            () -> dataBytes - HeapQuota.usedBytes(0, state.lessor().size()),
+            () -> dataBytes - HeapQuota.usedBytes(state.auth().heapBytes(), state.lessor().size()),
             () -> state.members().view().members().size());
     Proposals storage =
         new StorageShares(

@@ -55,7 +55,7 @@ public record MemoryShares(long heapBytes) {
     return Math.min(Integer.MAX_VALUE, heapBytes / 2);
   }
 
-  /** Heap for the key index and the leases. */
+  /** Heap for the key index, the leases, and the users and roles. */
   public long dataBytes() {
     return heapBytes / 2;
   }
