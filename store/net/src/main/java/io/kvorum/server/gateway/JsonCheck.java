@@ -217,7 +217,7 @@ final class JsonCheck {
       int start = at;
       string();
       String name = text.substring(start + 1, at - 1);
-      FieldDescriptor field = type == null ? null : named(type, name);
+      FieldDescriptor field = type == null ? null : named(type, unquoted(raw(start)));
       if (field != null && !seen.add(field)) {
         misfit(() -> "proto: " + place(start) + ": duplicate field \"" + name + "\"");
       }

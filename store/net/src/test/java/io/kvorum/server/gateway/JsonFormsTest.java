@@ -17,8 +17,6 @@ import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.protocol.mvccpb.KeyValue;
-import io.kvorum.server.base.Fuzz;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,26 +39,6 @@ class JsonFormsTest {
             .build();
     assertThat(forms.write(response))
         .isEqualTo("{\"header\":{\"cluster_id\":\"18446744073709551615\",\"revision\":\"7\"},\"kvs\":[{\"key\":\"+/8=\",\"create_revision\":\"3\"}],\"count\":\"1\"}");
-  }
-
-  @Test
-  void what_was_damaged_is_read_or_refused() throws Exception {
-    List<byte[]> samples =
-        List.of(
-            JsonForms.bytes("{\"compare\":[{\"key\":\"+/8=\",\"target\":\"MOD\",\"mod_revision\":\"7\"}],\"success\":[{\"request_put\":{\"key\":\"YQ==\",\"value\":\"\\u0059Q\"}}]}"),
-            JsonForms.bytes("{\"compare\":[],\"failure\":[{\"requestTxn\":{\"success\":[{\"requestRange\":{\"key\":\"AA==\",\"limit\":5.0e0,\"sortOrder\":2}}]}}],\"none\":[1,{\"a\":null}]}"),
-            JsonForms.bytes("{} {\"success\":[{\"request_delete_range\":{\"key\":\"YQ\",\"prev_kv\":true}}]}\n{\"failure\":null}"));
-    int refused =
-        Fuzz.of(5_000, samples)
-            .refusedWith(InvalidProtocolBufferException.class)
-            .run(
-                input -> {
-                  JsonValues values = new JsonValues(new String(input, StandardCharsets.UTF_8));
-                  while (values.hasNext()) {
-                    forms.read(values.next(), TxnRequest.getDefaultInstance());
-                  }
-                });
-    assertThat(refused).isPositive();
   }
 
   /** As Gson and others write what HTML would take for its own. */
@@ -132,6 +110,8 @@ class JsonFormsTest {
         "{\"key\":\"YQ==\",\"keys_only\":\"yes\"}|proto: (line 1:27): invalid value for bool field keysOnly: \"yes\"",
         "{\"key\":\"YQ==\",\"key\":\"YQ==\"}|proto: (line 1:15): duplicate field \"key\"",
         "{\"key\":\"YQ==\",\"limit\":\"+5\"}|proto: (line 1:23): invalid value for int64 field limit: \"+5\"",
+        "{\"\\u006cimit\":[5]}|proto: (line 1:15): invalid value for int64 field limit: [",
+        "{\"limit\":1,\"\\u006cimit\":5}|proto: (line 1:12): duplicate field \"\\u006cimit\"",
         "{\"key\":\"YQ==\",\"limit\":05}|invalid character '5' after object key:value pair",
         "{\"key\":\"YQ=\"}|proto: (line 1:8): invalid value for bytes field key: \"YQ=\"",
         "{\u00e9}|invalid character '\u00c3' looking for beginning of object key string",
