@@ -27,6 +27,11 @@ public final class Der {
   private static final int LENGTH_BYTES_MAX = 3;
   private static final int SEVEN_BITS = 0x7f;
 
+  /**
+   * Fits a UUID. The time to decode a number of an object identifier is quadratic in its length.
+   */
+  private static final int NUMBER_BITS_MAX = 128;
+
   private Der() {}
 
   /** One DER element: its tag and its content, without the length. */
@@ -101,6 +106,9 @@ public final class Der {
     BigInteger number = BigInteger.ZERO;
     for (byte group : content) {
       number = number.shiftLeft(7).or(BigInteger.valueOf(group & SEVEN_BITS));
+      if (number.bitLength() > NUMBER_BITS_MAX) {
+        throw new IllegalArgumentException("DER object identifier has a number that is too large");
+      }
       if ((group & LONG_FORM) == 0) {
         if (text.isEmpty()) {
           int first = number.min(BigInteger.valueOf(80)).intValue() / 40;
