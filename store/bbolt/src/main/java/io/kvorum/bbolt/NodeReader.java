@@ -13,6 +13,7 @@ final class NodeReader {
   private final ByteBuffer bytes;
   private final boolean branch;
   private final int count;
+  private long unclaimedBytes;
 
   /**
    * @param bytes the whole node with its header, little-endian
@@ -33,6 +34,7 @@ final class NodeReader {
     if (count > Page.ELEMENTS_MAX || Page.HEADER_BYTES + (long) count * Page.ELEMENT_BYTES > bytes.capacity()) {
       throw new BoltFormatException("page " + id + " cannot hold " + count + " elements");
     }
+    this.unclaimedBytes = bytes.capacity();
   }
 
   long id() {
@@ -72,12 +74,17 @@ final class NodeReader {
     return key;
   }
 
-  /** A slice of the page. */
+  /** A slice of the page. Each may be read once. Rows that overlap are refused before their copies can outgrow the page. */
   ByteBuffer value(int i) throws BoltFormatException {
     int at = element(i);
     long keyLength = Integer.toUnsignedLong(bytes.getInt(at + 8));
     long length = Integer.toUnsignedLong(bytes.getInt(at + 12));
-    return bytes.slice(checked(keyOffset(i) + keyLength, length), (int) length);
+    int offset = checked(keyOffset(i) + keyLength, length);
+    unclaimedBytes -= keyLength + length;
+    if (unclaimedBytes < 0) {
+      throw new BoltFormatException("page " + id + " has rows that overlap");
+    }
+    return bytes.slice(offset, (int) length);
   }
 
   private long keyOffset(int i) {

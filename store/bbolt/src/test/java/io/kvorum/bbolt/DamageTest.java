@@ -115,6 +115,18 @@ class DamageTest {
     refused("out of order");
   }
 
+  /** A reader that copies the rows would need many times the size of the file. */
+  @Test
+  void rows_that_overlap() {
+    int page = 2 * PAGE;
+    for (int i = 0; i < bytes().getShort(page + 10); i++) {
+      int element = page + 16 + 16 * i;
+      int value = element + bytes().getInt(element + 4) + bytes().getInt(element + 8);
+      bytes().putInt(element + 12, page + PAGE - value);
+    }
+    refused("page 2 has rows that overlap");
+  }
+
   /** Any byte may be anything: the outcome is the content, other values, or an IOException. */
   @Test
   void random_damage_is_survived() throws IOException {

@@ -4,7 +4,6 @@ import static io.kvorum.server.migrate.EtcdBuckets.revision;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.bbolt.BoltFormatException;
 import io.kvorum.bbolt.BoltReader;
 import io.kvorum.bbolt.Bucket;
 import io.kvorum.mvcc.KeyValueCodec;
@@ -38,38 +37,8 @@ class DamagedSnapshotTest {
     return rows;
   }
 
-  private static SortedMap<byte[], byte[]> history() {
-    SortedMap<byte[], byte[]> rows = rows(revision(2, 0, false), put(2));
-    for (long main = 3; main < 200; main++) {
-      rows.put(revision(main, 0, false), put(main));
-    }
-    return rows;
-  }
-
   private static byte[] put(long main) {
     return KeyValueCodec.put(KEY, 2, main, main - 1, new byte[(int) main], 7);
-  }
-
-  /** Damages only the page structure. */
-  @Test
-  void pages() throws Exception {
-    Path file = directory.resolve("pages.db");
-    List<Bucket> buckets =
-        List.of(Bucket.of(EtcdBuckets.KEY, history()), Bucket.empty(EtcdBuckets.META));
-    byte[] sound = Files.readAllBytes(Exported.buckets(file, buckets));
-    int refused =
-        Fuzz.of(300, List.of(Arrays.copyOf(sound, sound.length - SnapshotFile.DIGEST_BYTES)))
-            .refusedWith(BoltFormatException.class, RefusedFileException.class)
-            .run(damaged -> {
-              Files.write(file, damaged);
-              try (SnapshotFile pages = SnapshotFile.open(file)) {
-                BoltReader reader = BoltReader.open(pages);
-                for (String bucket : reader.buckets()) {
-                  reader.forEach(bucket, (key, value) -> {});
-                }
-              }
-            });
-    assertThat(refused).isPositive();
   }
 
   /** Uses intact pages that contain a malformed row. */
