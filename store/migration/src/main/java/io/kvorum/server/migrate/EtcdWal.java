@@ -27,6 +27,8 @@ public final class EtcdWal {
 
   private record Place(long term, EtcdWalFile file, long offset) {}
 
+  private static final int CONF_CHANGE = 1;
+
   private final List<Place> places = new ArrayList<>();
   private final TreeMap<Long, Snapshot> uncommitted = new TreeMap<>();
   private long firstPlaced = 1;
@@ -86,21 +88,26 @@ public final class EtcdWal {
   }
 
   /** An entry replaces the one with its index and all later ones. */
-  private boolean place(ProtoFields fields, EtcdWalFile file, long offset) {
-    long index = fields.number(3);
+  private boolean place(ProtoFields fields, EtcdWalFile file, long offset)
+      throws InvalidProtocolBufferException {
+    if (fields.number(1) == CONF_CHANGE) {
+      // Its readers rely on this check.
+      ProtoFields.parse(fields.bytes(4));
+    }
+    long index = counter(fields, 3);
     if (index < firstPlaced || index > lastPlaced() + 1) {
       // Only a snapshot can fill this gap, which requireComplete checks.
       places.clear();
       firstPlaced = index;
     }
     dropFrom(index);
-    places.add(new Place(fields.number(2), file, offset));
+    places.add(new Place(counter(fields, 2), file, offset));
     return index > 0 && fields.number(2) > 0 && Long.compareUnsigned(fields.number(1), 1) <= 0;
   }
 
   private boolean advance(ProtoFields fields) {
     HardState before = state;
-    state = new HardState(fields.number(1), fields.number(2), fields.number(3));
+    state = new HardState(counter(fields, 1), fields.number(2), counter(fields, 3));
     adoptCommittedSnapshot();
     return state.term() >= before.term() && !fields.has(4);
   }
@@ -112,8 +119,8 @@ public final class EtcdWal {
         new Membership(new TreeSet<>(members.numbers(1)), new TreeSet<>(members.numbers(2)));
     Snapshot noted =
         new Snapshot(
-            fields.number(1),
-            fields.number(2),
+            counter(fields, 1),
+            counter(fields, 2),
             Optional.of(membership).filter(known -> !known.voters().isEmpty()));
     if (noted.index() > snapshot.index()) {
       if (isPlaced(noted.index()) && placeOf(noted.index()).term() != noted.term()) {
@@ -123,6 +130,15 @@ public final class EtcdWal {
       adoptCommittedSnapshot();
     }
     return true;
+  }
+
+  /** Reads a term or an index, which must not overflow when it is incremented. */
+  private static long counter(ProtoFields fields, int field) {
+    long value = fields.number(field);
+    if (value < 0 || value == Long.MAX_VALUE) {
+      throw new IllegalArgumentException("a term or an index is out of range");
+    }
+    return value;
   }
 
   /** etcd records a snapshot before the hard state, and ignores it if it crashed between them. */
@@ -228,6 +244,6 @@ public final class EtcdWal {
             .orElseThrow(
                 () -> place.file().damaged(place.offset(), "it changed while it was read"));
     ProtoFields fields = ProtoFields.parse(frame.data());
-    return new Entry(place.term(), index, fields.number(1) == 1, fields.bytes(4));
+    return new Entry(place.term(), index, fields.number(1) == CONF_CHANGE, fields.bytes(4));
   }
 }

@@ -79,7 +79,7 @@ public final class EtcdWalWriter {
     return record(EtcdWalFile.SNAPSHOT, message(1, index, 2, term, 3, members));
   }
 
-  private EtcdWalWriter record(int type, ByteString data) {
+  EtcdWalWriter record(int type, ByteString data) {
     crc.update(data.toByteArray());
     frame(message(1, type, 2, crc.getValue(), 3, data));
     return this;
