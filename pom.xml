@@ -582,6 +582,33 @@
         <kvorum.integration.skip>true</kvorum.integration.skip>
       </properties>
     </profile>
+    <profile>
+      <!-- -Dkvorum.jazzer=SECONDS fuzzes the parser of a named test with Jazzer. No other build downloads it. -->
+      <id>jazzer</id>
+      <activation>
+        <property>
+          <name>kvorum.jazzer</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <!-- Without a stack trace, Fuzz cannot tell one finding from another. -->
+              <argLine>@{argLine} ${kvorum.jvm.flags} -XX:+EnableDynamicAgentLoading -XX:-OmitStackTraceInFastThrow</argLine>
+              <additionalClasspathDependencies>
+                <additionalClasspathDependency>
+                  <groupId>com.code-intelligence</groupId>
+                  <artifactId>jazzer</artifactId>
+                  <version>0.30.0</version>
+                </additionalClasspathDependency>
+              </additionalClasspathDependencies>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
   </profiles>
   <build>
     <extensions>

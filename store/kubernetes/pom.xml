@@ -81,4 +81,23 @@
       </plugin>
     </plugins>
   </build>
+  <profiles>
+    <profile>
+      <!-- What tests of several modules use; with -Dmaven.test.skip nobody makes it. -->
+      <id>fixtures</id>
+      <activation>
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>io.kvorum</groupId>
+          <artifactId>kvorum-runtime</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

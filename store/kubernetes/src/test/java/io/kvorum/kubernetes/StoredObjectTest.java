@@ -12,13 +12,15 @@ import com.google.protobuf.UnknownFieldSet;
 import io.kubernetes.client.proto.Runtime;
 import io.kubernetes.client.proto.V1;
 import io.kubernetes.client.proto.V1Admissionregistration;
+import io.kvorum.client.KubernetesFields;
 import io.kvorum.client.KubernetesValues;
 import io.kvorum.protocol.mvccpb.KeyValue;
+import io.kvorum.server.base.Fuzz;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Random;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class StoredObjectTest {
@@ -45,6 +47,13 @@ class StoredObjectTest {
       spec { capacity { key: "storage" value { string: "1Gi" } }
         persistentVolumeSource { csi { driver: "d" readOnly: true } }
         claimRef { uid: "c1" } persistentVolumeReclaimPolicy: "Delete" }
+      """;
+
+  /** Has the types that are scalars in JSON. */
+  private static final String POD_PROTOBUF =
+      """
+      metadata { uid: "u" managedFields { time { seconds: 1 nanos: 2 } fieldsV1 { Raw: "{}" } } }
+      spec { containers { livenessProbe { handler { httpGet { port { type: 1 strVal: "a" } } } } } }
       """;
 
   private static final UnknownFieldSet FUTURE =
@@ -287,23 +296,47 @@ class StoredObjectTest {
 
   @Test
   void noDamageMakesAReadFail() throws Exception {
-    long seed = Long.getLong("seed", 1);
-    System.out.println("seed " + seed);
-    Random random = new Random(seed);
-    for (ByteString value : volumes()) {
-      for (int i = 0; i < 5_000; i++) {
-        byte[] bytes = value.toByteArray();
-        bytes[random.nextInt(bytes.length)] = (byte) random.nextInt();
-        bytes[random.nextInt(bytes.length)] = (byte) random.nextInt();
-        StoredObject object = StoredObject.of(ByteString.copyFrom(bytes));
-        object.summary();
-        object.owners();
-        object.fields();
-        if (object.isReadable()) {
-          assertThat(StoredObject.of(object.without("metadata.ownerReferences")).owners())
-              .isEmpty();
-        }
-      }
+    ByteString pod = protobuf(TextFormat.parse(POD_PROTOBUF, V1.Pod.class).toBuilder());
+    String small = "{\"apiVersion\":\"v1\",\"metadata\":{\"uid\":1,\"ownerReferences\":[{}]}}";
+    List<byte[]> samples =
+        Stream.concat(
+                volumes().stream(),
+                Stream.of(pod, json(small), cbor(small), json("k8s:enc:kms:v2:plugin:data")))
+            .map(ByteString::toByteArray)
+            .toList();
+    Fuzz.of(5_000, samples).run(input -> use(ByteString.copyFrom(input)));
+  }
+
+  private static void use(ByteString value) {
+    KeyValue pair = KeyValue.newBuilder().setKey(json("/r/pods/a/b")).setValue(value).build();
+    StoredObject.isUnderItsOwnKey(pair);
+    StoredObject.isSecret(pair);
+    KubernetesValues.isObject(value);
+    KubernetesValues.describe(value);
+    KubernetesFields.of(value);
+    StoredObject object = ObjectVersion.of(json("/r/"), pair).object();
+    object.summary();
+    object.owners();
+    object.fields();
+    object.all("metadata.labels.app");
+    object.all("spec.containers.livenessProbe.httpGet.port");
+    object.all("spec.capacity.storage");
+    if (object.isReadable()) {
+      edit(object);
+    }
+  }
+
+  private static void edit(StoredObject object) {
+    String owners = "metadata.ownerReferences";
+    try {
+      StoredObject orphan = StoredObject.of(object.without(owners));
+      assertThat(orphan.isReadable()).isTrue();
+      assertThat(orphan.owners()).isEmpty();
+      assertThat(StoredObject.of(orphan.withFieldOf(owners, object)).isReadable()).isTrue();
+      assertThat(StoredObject.of(object.with("metadata.name", "a")).text("metadata.name"))
+          .isEqualTo("a");
+    } catch (IllegalArgumentException pathDoesNotFit) {
+      assertThat(pathDoesNotFit).hasMessageMatching("an edit cannot enter .*|.* has no field .*");
     }
   }
 }

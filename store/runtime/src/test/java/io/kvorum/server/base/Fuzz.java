@@ -3,6 +3,7 @@ package io.kvorum.server.base;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
+import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,11 +14,13 @@ import java.util.Random;
 /**
  * Feeds a parser with mutated copies of valid input. For any input, the parser must return a value
  * or throw a documented exception. It must finish quickly, and must not allocate memory according
- * to an unchecked length in the input.
+ * to an unchecked length in the input. With {@code -Dkvorum.jazzer=SECONDS}, the inputs come from
+ * {@link JazzerRun} instead of a seed.
  */
 public final class Fuzz {
+  static final Duration END_MAX = Duration.ofMinutes(1);
+
   private static final long SEED = Long.getLong("kvorum.seed", 1);
-  private static final Duration END_MAX = Duration.ofMinutes(1);
   private static final long ALLOCATED_BYTES_MAX = 24L << 20;
   private static final int EXTRA_TRIES_MAX = 100;
   private static final int SHOWN_BYTES_MAX = 2_000;
@@ -64,6 +67,9 @@ public final class Fuzz {
    */
   public int run(Parser parser) throws InterruptedException {
     Run run = new Run(parser);
+    if (JazzerRun.isRequested()) {
+      return run.withJazzer();
+    }
     Thread thread = Thread.ofPlatform().daemon().name("fuzz").start(run);
     // The time limit applies to each input. A changed seed shows progress.
     long seed;
@@ -95,9 +101,7 @@ public final class Fuzz {
     @Override
     public void run() {
       try {
-        for (byte[] sample : samples) {
-          assertThat(isRefused(sample)).as("a valid sample is refused").isFalse();
-        }
+        checkSamples();
         for (long next = SEED; next < SEED + tries + extraTries(); next++) {
           seed = next;
           Random random = new Random(next);
@@ -109,12 +113,33 @@ public final class Fuzz {
       }
     }
 
+    int withJazzer() {
+      checkSamples();
+      try {
+        JazzerRun.run(samples, input -> refused += isRefused(input) ? 1 : 0);
+      } catch (IOException | ReflectiveOperationException e) {
+        throw new IllegalStateException("cannot run Jazzer", e);
+      }
+      return refused;
+    }
+
+    private void checkSamples() {
+      for (byte[] sample : samples) {
+        assertThat(isRefused(sample)).as("a valid sample is refused").isFalse();
+      }
+    }
+
     /** Callers check that some input was refused, which a few tries can miss by chance. */
     private int extraTries() {
       return refused == 0 && !refusals.isEmpty() ? EXTRA_TRIES_MAX : 0;
     }
 
     private boolean isRefused(byte[] input) {
+      // Jazzer instruments a class in the thread that loads it, which allocates only once.
+      return isRefused(input, JazzerRun.isRequested());
+    }
+
+    private boolean isRefused(byte[] input, boolean mayMeasureAgain) {
       byte[] kept = input.clone();
       long before = THREADS.getCurrentThreadAllocatedBytes();
       boolean refusal = false;
@@ -127,9 +152,13 @@ public final class Fuzz {
         }
       }
       long allocated = THREADS.getCurrentThreadAllocatedBytes() - before;
-      assertThat(allocated)
-          .as("bytes of memory taken for seed %d, %s", seed, shown(kept))
-          .isLessThan(ALLOCATED_BYTES_MAX);
+      if (allocated >= ALLOCATED_BYTES_MAX) {
+        if (mayMeasureAgain) {
+          return isRefused(kept, false);
+        }
+        throw new AssertionError(
+            "seed " + seed + ", " + shown(kept) + ": allocated " + allocated + " bytes");
+      }
       return refusal;
     }
   }

@@ -1,8 +1,10 @@
 package io.kvorum.server.base;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -25,5 +27,11 @@ class FuzzTest {
   @Test
   void aParserThatRefusesNothingIsStillNoticed() throws InterruptedException {
     assertThat(fuzz.run(_ -> {})).isZero();
+  }
+
+  @Test
+  void aLargeAllocationIsAFailure() {
+    assertThatThrownBy(() -> fuzz.run(_ -> ByteBuffer.allocate(32 << 20)))
+        .hasMessageContaining("allocated");
   }
 }

@@ -36,7 +36,12 @@ public @interface SmallHeap {
         Invocation<Void> invocation,
         ReflectiveInvocationContext<Method> call,
         ExtensionContext context)
-        throws Exception {
+        throws Throwable {
+      if (JazzerRun.isRequested()) {
+        // Jazzer needs memory of its own, and Fuzz still limits what each input allocates.
+        invocation.proceed();
+        return;
+      }
       invocation.skip();
       Method method = call.getExecutable();
       List<String> command = new ArrayList<>();

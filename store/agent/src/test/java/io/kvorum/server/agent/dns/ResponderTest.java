@@ -95,8 +95,14 @@ class ResponderTest {
   void everyQueryThatCanBeReadGetsAWellFormedResponse() throws Exception {
     put("web/a", "10.0.0.1:80", Map.of("zone", "a", "port.grpc", "81"));
     put("db/a", "one.test:80");
+    put("mixed/a", "[fd00::2]:80");
+    put("mixed/b", "broken.test:80");
+    putPods(40);
     List<byte[]> samples =
         List.of(
+            DnsMessage.query(1, 0, "mixed" + DOMAIN, Resource.AAAA, IN, 0, 0),
+            DnsMessage.query(1, 0, "web" + DOMAIN, Resource.A, IN, 512, 0),
+            DnsMessage.query(1, 0, DOMAIN.substring(1), Resource.SOA, IN, 0, 0),
             DnsMessage.query(1, 0, "db" + DOMAIN, Resource.A, IN, 0, 0),
             DnsMessage.query(2, 0, "_web._tcp" + DOMAIN, Resource.SRV, IN, 1_232, 0),
             DnsMessage.query(2, 0, "_grpc._tcp.a.by-zone.web" + DOMAIN, Resource.SRV, IN, 0, 0),
@@ -105,9 +111,11 @@ class ResponderTest {
         Fuzz.of(5_000, samples)
             .refusedWith(IOException.class)
             .run(input -> {
+              // The last bit of the id selects the transport.
+              boolean tcp = input.length > 1 && input[1] % 2 == 0;
               ByteString response =
                   responder
-                      .respond(ByteString.copyFrom(input), false)
+                      .respond(ByteString.copyFrom(input), tcp)
                       .orElseThrow(IOException::new)
                       .join();
               assertThat(DnsMessage.parse(response.toByteArray()).questions())
