@@ -181,10 +181,10 @@ final class BackupRun {
       return closes;
     }
     PublishedBackup last = DeltaBase.newest(known, cluster, historyId);
-    Defect problem = repository.broken(known).get(last.id());
+    Defect problem = repository.notContinuable(known).get(last.id());
     if (problem != null && readOlderBackups()) {
       last = DeltaBase.newest(known, cluster, historyId);
-      problem = repository.broken(known).get(last.id());
+      problem = repository.notContinuable(known).get(last.id());
     }
     if (problem != null) {
       becomeFull("the newest chain is broken: " + problem.text() + adviceIfMissing(List.of(problem)));

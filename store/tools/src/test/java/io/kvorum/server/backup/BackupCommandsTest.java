@@ -127,10 +127,11 @@ class BackupCommandsTest {
     assertThat(world.run(0, "verify", "--id=second", "--scratch=" + temp).get("hashMatched").getAsBoolean()).isTrue();
     assertThat(world.run(1, "backup", "delete", "--id=full").get("reason").getAsString()).isEqualTo("InUse");
     Path damaged = Files.writeString(world.repository.resolve("backups/third.json"), "{");
-    for (JsonObject result : List.of(world.run(0, "verify", "--latest", "--checksums-only"), world.run(0, "restore", "--latest", "--data-dir=" + temp.resolve("older")))) {
-      assertThat(result.get("id").getAsString()).isEqualTo("second");
-      assertThat(result.get("unreadableManifests").getAsInt()).isOne();
+    for (JsonObject result : List.of(world.run(4, "verify", "--latest", "--checksums-only"), world.run(4, "restore", "--latest", "--data-dir=" + temp.resolve("older")))) {
+      assertThat(result.get("message").getAsString()).contains("backup third may be the latest", "--id second ");
     }
+    assertThat(temp.resolve("older")).doesNotExist();
+    assertThat(world.run(0, "verify", "--id=second", "--checksums-only").get("unreadableManifests").getAsInt()).isOne();
     Files.delete(damaged);
     assertThat(world.run(0, "backup", "delete", "--id=full", "--cascade", "--grace=0").getAsJsonArray("deleted")).hasSize(3);
     assertThat(world.bytes()).isZero();

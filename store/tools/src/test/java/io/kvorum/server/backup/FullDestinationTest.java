@@ -1,5 +1,6 @@
 package io.kvorum.server.backup;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
@@ -90,6 +91,40 @@ class FullDestinationTest {
     int at = words.indexOf("--destination");
     world.runAt(words.get(at + 1), 0, words.subList(1, at).toArray(String[]::new));
     return words;
+  }
+
+  /** Deletes the backup in the second argument from the repository in the first. */
+  static final class Deletion {
+    private Deletion() {}
+
+    public static void main(String[] arguments) {
+      new BackupWorld(Path.of(arguments[0])).run(0, "backup", "delete", "--id=" + arguments[1]);
+    }
+  }
+
+  /** On an SMB share, everybody may write the files, but only their owner may set their times. */
+  @Test
+  void aUserWhoOwnsNoFileCanDeleteABackupAndKeepsTheGracePeriod() throws Exception {
+    shell("chown -R 1001 disk && chmod -R 777 disk");
+    long bytes = world.bytes();
+    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    Process deletion =
+        new ProcessBuilder(
+                "setpriv",
+                "--bounding-set=-fowner",
+                java,
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                System.getProperty("java.class.path"),
+                Deletion.class.getName(),
+                world.repository.toString(),
+                oldest)
+            .redirectErrorStream(true)
+            .start();
+    String output = new String(deletion.getInputStream().readAllBytes(), UTF_8);
+    assertThat(deletion.waitFor()).as(output).isZero();
+    assertThat(world.bytes()).isEqualTo(bytes);
+    assertRestorable(2);
   }
 
   @Test

@@ -19,18 +19,21 @@ final class BrokenBackups {
   private final Manifests manifests;
   private final Damage damage;
   private final boolean encrypted;
+  private final boolean archivedIsBroken;
   private final Set<String> mismatched;
-  private final Map<String, Long> storedBytes = new HashMap<>();
+  private final Map<String, StoredObject> stored = new HashMap<>();
 
   /** The caller lists the manifests first, because a backup's files are older than its manifest. */
-  BrokenBackups(ObjectStore store, Manifests manifests, boolean encrypted) throws IOException {
+  BrokenBackups(ObjectStore store, Manifests manifests, boolean encrypted, boolean archivedIsBroken)
+      throws IOException {
     this.store = store;
     this.manifests = manifests;
     this.damage = new Damage(store);
     this.encrypted = encrypted;
+    this.archivedIsBroken = archivedIsBroken;
     this.mismatched = new Verifications(store).failed();
     for (Kind kind : Kind.values()) {
-      store.list(kind.prefix()).forEach(object -> storedBytes.put(object.name(), object.bytes()));
+      store.list(kind.prefix()).forEach(object -> stored.put(object.name(), object));
     }
   }
 
@@ -71,19 +74,22 @@ final class BrokenBackups {
   private Optional<Defect> ownProblem(PublishedBackup backup) throws IOException {
     for (ObjectReference object : manifests.objectsUnlessDeleted(backup)) {
       String name = object.kind().object(object.hex());
-      if (!storedBytes.containsKey(name)) {
+      if (!stored.containsKey(name)) {
         // A listing alone does not prove an absence.
-        store.find(name).ifPresent(unlisted -> storedBytes.put(name, unlisted.bytes()));
+        store.find(name).ifPresent(unlisted -> stored.put(name, unlisted));
       }
-      Long found = storedBytes.get(name);
+      StoredObject found = stored.get(name);
       long expected = encrypted ? Frames.stored(object.objectBytes()) : object.objectBytes();
       String file = "the file " + name + " of backup " + backup.id();
       if (found == null) {
         return Optional.of(new Defect(file + " is missing", true));
       }
-      if (found != expected) {
+      if (found.bytes() != expected) {
         return Optional.of(
-            new Defect(file + " has " + found + " bytes instead of " + expected, false));
+            new Defect(file + " has " + found.bytes() + " bytes instead of " + expected, false));
+      }
+      if (archivedIsBroken && found.archived()) {
+        return Optional.of(new Defect(file + " is archived", false));
       }
       if (damage.isNoted(name)) {
         return Optional.of(new Defect(file + " is damaged", false));

@@ -148,12 +148,28 @@ public final class FolderStore implements ObjectStore {
     }
   }
 
-  /** Sets the time of an object, if it exists. This needs no free space. */
-  void touch(String name, Instant now) throws IOException {
+  /** Sets the time of an object, if it exists. This needs no free space. Returns false if that is refused, as it is to all but the file's owner. */
+  boolean touch(String name, Instant time) throws IOException {
     try {
-      Files.setLastModifiedTime(file(name), FileTime.from(now));
+      Files.setLastModifiedTime(file(name), FileTime.from(time));
     } catch (NoSuchFileException missing) {
       // A broken backup can be deleted too.
+    } catch (FileSystemException refused) {
+      return false;
+    }
+    return true;
+  }
+
+  /** Gives an object the present time. On a share whose files all belong to root, only a write does that, so its first byte is written again. */
+  void renew(String name, Instant now) throws IOException {
+    if (touch(name, now)) {
+      return;
+    }
+    try (FileChannel channel = FileChannel.open(file(name), StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+      ByteBuffer first = ByteBuffer.allocate(1);
+      channel.read(first, 0);
+      channel.write(first.flip(), 0);
+      channel.force(true);
     } catch (IOException e) {
       throw unavailable(name, e);
     }

@@ -3,11 +3,15 @@ package io.kvorum.server.backup.repository;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
@@ -16,8 +20,9 @@ import java.util.stream.Collectors;
  * <ol>
  *   <li>A backup lists its files in {@code published/} after it has written its manifest, and a
  *       deletion removes that list first. A list without a manifest holds its files.
- *   <li>Earlier releases wrote no such list. But an empty {@code backups/} is implausible beside a
- *       state file, which a full backup uploads last.
+ *   <li>Each full backup and each collection writes the lists that are missing. Until then, an
+ *       empty {@code backups/} is implausible beside a state file, which a full backup uploads
+ *       last.
  *   <li>All files are then held, unless the manifests of deleted backups explain each of them.
  *   <li>A new backup would hide the evidence, so it first writes the names of these files to {@code
  *       held/}.
@@ -29,24 +34,60 @@ record MissingManifests(ObjectStore store, Manifests manifests) {
   private static final String PUBLISHED = "published/";
 
   void afterPublishing(BackupManifest manifest) {
-    byte[] names = String.join("\n", Manifests.sizes(manifest).keySet()).getBytes(UTF_8);
     try {
-      store.putUnlessLocked(PUBLISHED + manifest.id(), Content.of(names));
+      writeList(manifest);
     } catch (IOException failure) {
       // The backup is complete, so a disk that has just become full must not fail it.
     }
+    if (manifest.previous().isEmpty()) {
+      completeLists();
+    }
+  }
+
+  private void writeList(BackupManifest manifest) throws IOException {
+    byte[] names = String.join("\n", Manifests.sizes(manifest).keySet()).getBytes(UTF_8);
+    store.putUnlessLocked(PUBLISHED + manifest.id(), Content.of(names));
   }
 
   void beforeDeleting(String id) throws IOException {
     store.deleteUnlessLocked(PUBLISHED + id);
   }
 
-  /** Call it before anything else is listed, or a concurrent backup would seem to be missing. */
-  List<String> publishedIds() throws IOException {
-    return store.list(PUBLISHED).stream()
-        .map(list -> list.name().substring(PUBLISHED.length()))
-        .filter(ObjectNames::isBackupId)
-        .toList();
+  /**
+   * Returns when each list was written, by the id of its backup. Call it before anything else is
+   * listed, or a concurrent backup would seem to be missing.
+   */
+  Map<String, Instant> published() throws IOException {
+    Map<String, Instant> times = new TreeMap<>();
+    store
+        .list(PUBLISHED)
+        .forEach(list -> times.put(list.name().substring(PUBLISHED.length()), list.modified()));
+    times.keySet().removeIf(id -> !ObjectNames.isBackupId(id));
+    return times;
+  }
+
+  /** Writes the lists that an early release, a crash or a full disk has left out. */
+  void completeLists() {
+    try {
+      Set<String> listed = published().keySet();
+      List<PublishedBackup> unlisted = new ArrayList<>(manifests.list().backups());
+      unlisted.removeIf(backup -> listed.contains(backup.id()));
+      if (!unlisted.isEmpty()) {
+        Set<String> beingDeleted = Set.copyOf(new DeferredDeletions(store).among(unlisted));
+        unlisted.removeIf(backup -> beingDeleted.contains(backup.id()));
+        ParallelRequests.forEach(store, unlisted, this::writeLateList);
+      }
+    } catch (IOException | UncheckedIOException failure) {
+      // The next run tries again. A full disk must fail neither a complete backup nor a prune.
+    }
+  }
+
+  private void writeLateList(PublishedBackup backup) throws IOException {
+    writeList(backup.manifest());
+    // Another process may have deleted the backup meanwhile.
+    if (store.find(Manifests.object(backup.id())).isEmpty()) {
+      beforeDeleting(backup.id());
+    }
   }
 
   /**

@@ -280,7 +280,11 @@ public final class Repository implements AutoCloseable {
     String name = object.kind().object(object.hex());
     Optional<StoredObject> there = store.find(name);
     long bytes = encrypted() ? Frames.stored(object.objectBytes()) : object.objectBytes();
-    return there.isPresent() && there.get().bytes() == bytes && isSafe(there.get(), RELY_ON) && !damage.isNoted(name);
+    return there.isPresent() && isReusable(there.get(), bytes);
+  }
+
+  private boolean isReusable(StoredObject object, long bytes) throws IOException {
+    return object.bytes() == bytes && !object.archived() && isSafe(object, RELY_ON) && !damage.isNoted(object.name());
   }
 
   /**
@@ -312,7 +316,7 @@ public final class Repository implements AutoCloseable {
     long compressedBytes = encoding.compressed ? object.bytes() : 0;
     long bytes = key.isPresent() ? Frames.stored(object.bytes()) : object.bytes();
     Optional<StoredObject> there = store.find(name);
-    if (there.isPresent() && there.get().bytes() == bytes && isSafe(there.get(), RELY_ON) && !damage.isNoted(name)) {
+    if (there.isPresent() && isReusable(there.get(), bytes)) {
       return new Kept(hex, encoding.contentBytes, compressedBytes, 0);
     }
     Content outgoing = sealed(new Outgoing(object, encoding.crc32c, name, settings.limit()), name);
@@ -340,10 +344,12 @@ public final class Repository implements AutoCloseable {
     }
     List<String> names = List.copyOf(added);
     added.clear();
+    int abandoned = 0;
     for (String name : names) {
-      folder.touch(name, ABANDONED);
+      // On a share whose files belong to root, they keep their grace period.
+      abandoned += folder.touch(name, ABANDONED) ? 1 : 0;
     }
-    return names.size();
+    return abandoned;
   }
 
   /** Relies on an object that cannot be replaced, unless it is damaged. */
@@ -540,6 +546,11 @@ public final class Repository implements AutoCloseable {
       if (found == null) {
         throw new BackupException(Reason.NOT_FOUND, store.uri(object.getKey()) + ": no such object, it may have been deleted as unused; run the backup again");
       }
+      if (found.archived()) {
+        throw new BackupException(
+            Reason.FAILED,
+            store.uri(object.getKey()) + ": the backup needs this file, but the storage keeps it in an archive tier; move it to an online tier, or back up to a new destination");
+      }
       long bytes = key.isPresent() ? Frames.stored(object.getValue()) : object.getValue();
       if (found.bytes() != bytes) {
         throw noted(object.getKey(), "has " + found.bytes() + " bytes instead of " + bytes + "; run the backup again");
@@ -580,7 +591,22 @@ public final class Repository implements AutoCloseable {
    * @param backups with all that they depend on
    */
   public Map<String, Defect> broken(List<PublishedBackup> backups) throws IOException {
-    return new BrokenBackups(store, manifests, encrypted()).among(backups);
+    return new BrokenBackups(store, manifests, encrypted(), false).among(backups);
+  }
+
+  /** As {@link #broken}, and also the backups with archived files. Those can be restored after a retrieval, but no delta may depend on them. */
+  public Map<String, Defect> notContinuable(List<PublishedBackup> backups) throws IOException {
+    return new BrokenBackups(store, manifests, encrypted(), true).among(backups);
+  }
+
+  /** Returns by when each backup was complete, whether its manifest is still there or not. Call it before {@link #backups}. */
+  public Map<String, Instant> publishedTimes() throws IOException {
+    return new MissingManifests(store, manifests).published();
+  }
+
+  /** See {@link NewerBackups}. */
+  public void requireNoNewer(PublishedBackup chosen, Map<String, Instant> publishedTimes, Listing listing) throws IOException {
+    new NewerBackups(store, manifests).requireNone(chosen, publishedTimes, listing);
   }
 
   /** Forgets that files of a chain were damaged, after all of them were read intact. Somebody has put good copies back. */

@@ -159,7 +159,7 @@ final class Retention {
         throw refused;
       }
       for (String object : Manifests.named(manifests.find(id).stream().toList())) {
-        folder.touch(object, settings.clock().instant());
+        folder.renew(object, settings.clock().instant());
       }
       return;
     }
@@ -252,7 +252,7 @@ final class Retention {
     ReuseMarkers reused = new ReuseMarkers(store, settings.clock());
     Instant now = settings.clock().instant();
     Instant before = now.minus(grace);
-    List<String> publishedIds = missing.publishedIds();
+    List<String> publishedIds = List.copyOf(missing.published().keySet());
     List<StoredObject> objects = content(store);
     List<StoredObject> copies = manifests.stored(Manifests.DELETED);
     References references = References.read(store, manifests, deleted, now);
@@ -287,6 +287,7 @@ final class Retention {
         }
       }
     }
+    missing.completeLists();
     if (refused) {
       throw missing.refusal();
     }

@@ -6,15 +6,19 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /** Objects in memory, whose ages a test's clock decides. */
 final class MemoryStore implements ObjectStore {
   final Map<String, Item> items = new TreeMap<>();
+  /** These are in an archive tier until they are written again. */
+  final Set<String> archived = new HashSet<>();
   int listings;
   /** Says which objects a listing leaves out. */
   Predicate<String> unlisted = _ -> false;
@@ -38,7 +42,7 @@ final class MemoryStore implements ObjectStore {
   }
 
   private Optional<StoredObject> stored(String name) {
-    return Optional.ofNullable(items.get(name)).map(item -> new StoredObject(name, item.bytes().length, item.modified()));
+    return Optional.ofNullable(items.get(name)).map(item -> new StoredObject(name, item.bytes().length, item.modified(), archived.contains(name)));
   }
 
   @Override
@@ -60,6 +64,7 @@ final class MemoryStore implements ObjectStore {
         throw new IllegalStateException(name + " is announced with " + content.bytes() + " bytes and has " + bytes.length);
       }
       items.put(name, new Item(bytes, clock.instant()));
+      archived.remove(name);
     }
   }
 

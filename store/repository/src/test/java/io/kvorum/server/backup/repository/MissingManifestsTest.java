@@ -94,6 +94,24 @@ class MissingManifestsTest {
     assertThat(root.resolve("published").toFile().list()).containsExactly("f1");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"collection", "full backup"})
+  void aBackupWithoutAListGetsOneFromTheNext(String run) throws IOException {
+    moveAway("published");
+    Repository repository = open();
+    if (run.equals("collection")) {
+      repository.collect(Repository.GRACE);
+    } else {
+      repository.publish(Backups.full(repository, "f2", 2, 3));
+    }
+    Files.delete(root.resolve("backups/d1.json"));
+    List<String> before = Backups.content(root);
+
+    assertThatThrownBy(() -> open().collect(Repository.GRACE))
+        .hasMessageContaining("--forget-missing");
+    assertThat(Backups.content(root)).isEqualTo(before);
+  }
+
   @Test
   void aBackupThatAnEarlierReleaseHasDeletedIsNotMissing() throws IOException {
     Files.move(

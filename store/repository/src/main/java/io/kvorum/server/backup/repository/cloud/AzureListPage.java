@@ -19,7 +19,14 @@ import javax.xml.stream.XMLStreamReader;
  */
 record AzureListPage(List<ObjectVersion> blobs, String nextMarker) {
   private static final Set<String> FIELDS =
-      Set.of("Name", "VersionId", "Last-Modified", "Content-Length", "ResourceType", "NextMarker");
+      Set.of(
+          "Name",
+          "VersionId",
+          "Last-Modified",
+          "Content-Length",
+          "AccessTier",
+          "ResourceType",
+          "NextMarker");
 
   /** Parses a page and removes the prefix from its names. */
   static AzureListPage parse(byte[] xml, String prefix) {
@@ -59,7 +66,8 @@ record AzureListPage(List<ObjectVersion> blobs, String nextMarker) {
         new StoredObject(
             fields.get("Name").substring(prefix.length()),
             Long.parseLong(fields.get("Content-Length")),
-            AzureStore.time(fields.get("Last-Modified"))),
+            AzureStore.time(fields.get("Last-Modified")),
+            "Archive".equals(fields.get("AccessTier"))),
         fields.getOrDefault("VersionId", ""));
   }
 }

@@ -92,7 +92,8 @@ final class AzureStore implements Bucket {
                 new StoredObject(
                     name,
                     Long.parseLong(response.header("Content-Length")),
-                    time(response.header("Last-Modified")))));
+                    time(response.header("Last-Modified")),
+                    response.header("x-ms-access-tier").equals("Archive"))));
   }
 
   @Override

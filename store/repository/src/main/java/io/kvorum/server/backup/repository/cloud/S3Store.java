@@ -46,6 +46,8 @@ final class S3Store implements Bucket {
 
   private static final int PARTS_MAX = 10_000;
   private static final int FORBIDDEN = 403;
+  private static final int TIERED_BYTES_MIN = 128_000;
+  private static final Duration ARCHIVED_AFTER = Duration.ofDays(90);
   private static final int NOT_FOUND = 404;
   private static final int NOT_IMPLEMENTED = 501;
   private static final int METHOD_NOT_ALLOWED = 405;
@@ -84,7 +86,8 @@ final class S3Store implements Bucket {
   public Optional<StoredObject> find(String name) throws IOException {
     try {
       HeadObjectResponse head = client.headObject(request -> request.bucket(bucket).key(key(name)));
-      return Optional.of(new StoredObject(name, head.contentLength(), head.lastModified()));
+      boolean archived = head.archiveStatusAsString() != null || isArchive(head.storageClassAsString());
+      return Optional.of(new StoredObject(name, head.contentLength(), head.lastModified(), archived));
     } catch (S3Exception e) {
       if (e.statusCode() == NOT_FOUND) {
         return Optional.empty();
@@ -245,7 +248,7 @@ final class S3Store implements Bucket {
       for (var page : client.listObjectsV2Paginator(request -> request.bucket(bucket).prefix(prefix + name))) {
         requireWhole(name, page.isTruncated(), page.nextContinuationToken(), limit);
         for (S3Object object : page.contents()) {
-          found.add(limit.add(listed(object.key(), object.size(), object.lastModified())));
+          found.add(limit.add(withTier(listed(object.key(), object.size(), object.lastModified()), object.storageClassAsString())));
         }
       }
     } catch (SdkException e) {
@@ -253,6 +256,18 @@ final class S3Store implements Bucket {
     }
     found.sort(Comparator.comparing(StoredObject::name));
     return found;
+  }
+
+  private static boolean isArchive(String storageClass) {
+    return "GLACIER".equals(storageClass) || "DEEP_ARCHIVE".equals(storageClass);
+  }
+
+  /** A listing does not show the tier within Intelligent-Tiering, which archives only large objects that were unused for 90 days. */
+  private StoredObject withTier(StoredObject listed, String storageClass) throws IOException {
+    boolean mayBeArchived =
+        "INTELLIGENT_TIERING".equals(storageClass) && listed.bytes() >= TIERED_BYTES_MIN && listed.modified().isBefore(Instant.now().minus(ARCHIVED_AFTER));
+    boolean archived = isArchive(storageClass) || (mayBeArchived && find(listed.name()).filter(StoredObject::archived).isPresent());
+    return new StoredObject(listed.name(), listed.bytes(), listed.modified(), archived);
   }
 
   /** The SDK takes any XML for an empty page, and a page without a token for the last one. */

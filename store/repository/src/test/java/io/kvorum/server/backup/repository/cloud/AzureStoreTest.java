@@ -10,6 +10,7 @@ import io.kvorum.server.backup.repository.Backups;
 import io.kvorum.server.backup.repository.Content;
 import io.kvorum.server.backup.repository.EarlierVersions;
 import io.kvorum.server.backup.repository.ObjectStoreContract;
+import io.kvorum.server.backup.repository.StoredObject;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -69,6 +70,24 @@ class AzureStoreTest {
     assertThatThrownBy(() -> store.delete("a"))
         .hasMessageContainingAll("401 AADSTS700213", "federated credential")
         .hasMessageNotContaining("pod-2");
+  }
+
+  @Test
+  void archivedBlobsAreRecognizedInListingsAndAlone() throws IOException {
+    String time = "Thu, 01 Jan 2026 00:00:00 GMT";
+    String blob =
+        "<Blob><Name>p/%1$s</Name><Properties><Last-Modified>%2$s</Last-Modified>"
+            + "<Content-Length>1</Content-Length><AccessTier>%1$s</AccessTier></Properties></Blob>";
+    server
+        .then(
+            200,
+            "<EnumerationResults><Blobs>"
+                + blob.formatted("Archive", time)
+                + blob.formatted("Cold", time)
+                + "</Blobs></EnumerationResults>")
+        .then(200, "", "Content-Length", "1", "Last-Modified", time, "x-ms-access-tier", "Archive");
+    assertThat(store.list("")).extracting(StoredObject::archived).containsExactly(true, false);
+    assertThat(store.find("Archive").orElseThrow().archived()).isTrue();
   }
 
   @Test

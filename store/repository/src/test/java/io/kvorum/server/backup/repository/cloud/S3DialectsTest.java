@@ -10,9 +10,11 @@ import io.kvorum.server.backup.repository.EarlierVersions;
 import io.kvorum.server.backup.repository.ObjectLock;
 import io.kvorum.server.backup.repository.ObjectStore;
 import io.kvorum.server.backup.repository.ObjectStoreContract;
+import io.kvorum.server.backup.repository.StoredObject;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -55,6 +57,29 @@ class S3DialectsTest {
       }
       assertThatThrownBy(() -> bucket.list("")).hasMessageContaining("limit of 2 MiB");
       assertThatThrownBy(bucket::versions).hasMessageContaining("limit of 2 MiB");
+    }
+  }
+
+  @Test
+  void archivedObjectsAreRecognizedInListingsAndAlone() throws IOException {
+    StringBuilder objects = new StringBuilder();
+    for (String tier :
+        List.of("DEEP_ARCHIVE", "GLACIER", "GLACIER_IR", "INTELLIGENT_TIERING", "STANDARD")) {
+      objects.append(
+          ("<Contents><Key>p/%1$s</Key><Size>200000</Size><StorageClass>%1$s</StorageClass>"
+                  + "<LastModified>2025-01-01T00:00:00Z</LastModified></Contents>")
+              .formatted(tier));
+    }
+    server
+        .then(200, page(false, objects.toString()))
+        .then(200, "", "Content-Length", "200000", "x-amz-archive-status", "ARCHIVE_ACCESS")
+        .then(200, "", "Content-Length", "200000", "x-amz-storage-class", "GLACIER")
+        .then(200, "", "Content-Length", "200000", "x-amz-storage-class", "INTELLIGENT_TIERING");
+    try (Bucket bucket = open("s3")) {
+      assertThat(bucket.list("").stream().filter(StoredObject::archived).map(StoredObject::name))
+          .containsExactly("DEEP_ARCHIVE", "GLACIER", "INTELLIGENT_TIERING");
+      assertThat(bucket.find("a").orElseThrow().archived()).isTrue();
+      assertThat(bucket.find("a").orElseThrow().archived()).isFalse();
     }
   }
 
