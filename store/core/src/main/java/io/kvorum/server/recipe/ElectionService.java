@@ -24,6 +24,7 @@ import io.kvorum.protocol.v3electionpb.ProclaimRequest;
 import io.kvorum.protocol.v3electionpb.ProclaimResponse;
 import io.kvorum.protocol.v3electionpb.ResignRequest;
 import io.kvorum.protocol.v3electionpb.ResignResponse;
+import io.kvorum.server.share.HeapBudget;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
@@ -35,10 +36,11 @@ public final class ElectionService implements BindableService {
   /**
    * @param services this member's own services, asked for when first needed
    * @param threads a (virtual) thread for each task
+   * @param heap bounds the calls that wait
    */
-  public ElectionService(Supplier<Channel> services, Executor threads) {
+  public ElectionService(Supplier<Channel> services, Executor threads, HeapBudget heap) {
     this.store = new LocalStore(services);
-    this.programs = new Programs(threads);
+    this.programs = new Programs(threads, heap);
   }
 
   @Override
@@ -49,7 +51,7 @@ public final class ElectionService implements BindableService {
   private final class Methods implements ElectionGrpc.AsyncService {
     @Override
     public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> answer) {
-      programs.answer(answer, () -> lead(request));
+      programs.answerAfterWaiting(answer, () -> lead(request));
     }
 
     @Override
@@ -73,7 +75,7 @@ public final class ElectionService implements BindableService {
     @Override
     public void observe(LeaderRequest request, StreamObserver<LeaderResponse> answer) {
       PacedStream<LeaderResponse> paced = new PacedStream<>((ServerCallStreamObserver<LeaderResponse>) answer);
-      programs.run(answer, new Observation(store, new WaitingLine(store, request.getName()), paced));
+      programs.runWaiting(answer, new Observation(store, new WaitingLine(store, request.getName()), paced));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.kvorum.server.recipe;
 
+import com.google.common.collect.MapMaker;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
@@ -18,6 +19,7 @@ import io.kvorum.protocol.etcdserverpb.TxnResponse;
 import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.etcdserverpb.WatchGrpc;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
+import java.util.Map;
 import java.util.function.Supplier;
 
 /** This member's store as its own services offer it. Calls block, and end with the context that they are made in. */
@@ -25,6 +27,9 @@ final class LocalStore {
   private static final long SESSION_TTL_SECONDS = 60;
 
   private final Supplier<Channel> services;
+
+  /** An entry lasts only while a waiting call refers to it. */
+  private final Map<ByteString, KnownWaiters> waiters = new MapMaker().weakValues().makeMap();
 
   /**
    * @param services the way to this member's services, asked for when first needed
@@ -43,6 +48,10 @@ final class LocalStore {
       return lease;
     }
     return LeaseGrpc.newBlockingStub(channel()).leaseGrant(LeaseGrantRequest.newBuilder().setTTL(SESSION_TTL_SECONDS).build()).getID();
+  }
+
+  KnownWaiters waitersOf(ByteString prefix) {
+    return waiters.computeIfAbsent(prefix, _ -> new KnownWaiters());
   }
 
   TxnResponse txn(TxnRequest request) {

@@ -12,6 +12,7 @@ import io.kvorum.protocol.v3lockpb.LockRequest;
 import io.kvorum.protocol.v3lockpb.LockResponse;
 import io.kvorum.protocol.v3lockpb.UnlockRequest;
 import io.kvorum.protocol.v3lockpb.UnlockResponse;
+import io.kvorum.server.share.HeapBudget;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
@@ -23,10 +24,11 @@ public final class LockService implements BindableService {
   /**
    * @param services this member's own services, asked for when first needed
    * @param threads a (virtual) thread for each task
+   * @param heap bounds the calls that wait
    */
-  public LockService(Supplier<Channel> services, Executor threads) {
+  public LockService(Supplier<Channel> services, Executor threads, HeapBudget heap) {
     this.store = new LocalStore(services);
-    this.programs = new Programs(threads);
+    this.programs = new Programs(threads, heap);
   }
 
   @Override
@@ -35,7 +37,7 @@ public final class LockService implements BindableService {
         new LockGrpc.AsyncService() {
           @Override
           public void lock(LockRequest request, StreamObserver<LockResponse> answer) {
-            programs.answer(answer, () -> acquire(request));
+            programs.answerAfterWaiting(answer, () -> acquire(request));
           }
 
           @Override

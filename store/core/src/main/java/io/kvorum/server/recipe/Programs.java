@@ -6,43 +6,63 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.client.EtcdError;
+import io.kvorum.server.base.MemoryShares;
+import io.kvorum.server.share.HeapBudget;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** Runs calls as programs that may wait, each on a thread of its own; at most {@value #WAITING_MAX} at a time. Every error has the code Unknown, as in etcd. */
+/** Runs calls as programs that may wait, each on a thread of its own. Every error has the code Unknown, as in etcd. */
 final class Programs {
   static final int WAITING_MAX = 65_536;
+
+  /** The heap for the stack and the internal watch of a waiting call, beyond what its open calls count. */
+  static final int WAITING_BYTES = 16 << 10;
   private static final System.Logger LOG = System.getLogger(Programs.class.getName());
 
   private final Executor threads;
-  private final Semaphore free = new Semaphore(WAITING_MAX);
+  private final AtomicLong waiting = new AtomicLong();
+  private final LongSupplier waitingMax;
 
   /**
    * @param threads a (virtual) thread for each task
    */
-  Programs(Executor threads) {
+  Programs(Executor threads, HeapBudget heap) {
+    long max = Math.min(WAITING_MAX, MemoryShares.ofProcess().heapBytes() / 2 / WAITING_BYTES);
+    this.waitingMax = heap.limit(() -> max, waiting::get, WAITING_BYTES);
     this.threads = threads;
   }
 
-  /** Answers a unary call with what the program returns. */
+  /** Answers a unary call with what the program returns. It is not limited, so that an owner can leave while the line is full. */
   <A> void answer(StreamObserver<A> observer, Supplier<A> program) {
-    run(
-        observer,
-        () -> {
-          A answer = program.get();
-          observer.onNext(answer);
-          observer.onCompleted();
-        });
+    run(observer, answering(observer, program), () -> {});
   }
 
-  /** Runs a program that answers by itself. */
-  void run(StreamObserver<?> observer, Runnable program) {
-    if (!free.tryAcquire()) {
+  /** As {@link #answer}, for a program that may wait for ever. */
+  <A> void answerAfterWaiting(StreamObserver<A> observer, Supplier<A> program) {
+    runWaiting(observer, answering(observer, program));
+  }
+
+  private static <A> Runnable answering(StreamObserver<A> observer, Supplier<A> program) {
+    return () -> {
+      observer.onNext(program.get());
+      observer.onCompleted();
+    };
+  }
+
+  /** Runs a program that answers by itself and may wait for ever, unless too many do. */
+  void runWaiting(StreamObserver<?> observer, Runnable program) {
+    if (waiting.incrementAndGet() > waitingMax.getAsLong()) {
+      waiting.decrementAndGet();
       fail(observer, EtcdError.TOO_MANY_REQUESTS.text());
       return;
     }
+    run(observer, program, waiting::decrementAndGet);
+  }
+
+  private void run(StreamObserver<?> observer, Runnable program, Runnable ended) {
     Context context = Context.current();
     threads.execute(
         context.wrap(
@@ -57,7 +77,7 @@ final class Programs {
                 LOG.log(Level.WARNING, "Lock or Election request failed", broken);
                 fail(observer, String.valueOf(broken.getMessage()));
               } finally {
-                free.release();
+                ended.run();
               }
             }));
   }

@@ -14,10 +14,14 @@ import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.protocol.mvccpb.KeyValue;
+import io.kvorum.server.recipe.KnownWaiters.Waiter;
 import java.util.Optional;
 
 /** The line of those who want what a name stands for: the keys under {@code name/}, one for each lease, in the order of their creation. The first is the owner. */
 final class WaitingLine {
+  /** Each read visits the whole line, so it returns enough keys for many turns. */
+  static final int KEYS_PER_READ = 256;
+
   private final LocalStore store;
   private final ByteString prefix;
 
@@ -36,24 +40,24 @@ final class WaitingLine {
    * @param answer of the transaction
    */
   record Place(ByteString key, long revision, boolean taken, KeyValue present, TxnResponse answer) {
-    /** Whether the one who stands here owned the name at once; asks for the owner to have been read. */
+    /** Whether the one who stands here owned the name at once. A new key is the last one, so a count tells that without a read of the line. */
     boolean isFirst() {
-      RangeResponse owners = answer.getResponses(1).getResponseRange();
-      return owners.getKvsCount() == 0 || owners.getKvs(0).getCreateRevision() == revision;
+      RangeResponse line = answer.getResponses(1).getResponseRange();
+      return taken ? line.getCount() == 1 : line.getKvs(0).getCreateRevision() == revision;
     }
   }
 
   /** Takes the place of a lease, or finds it. Not cut short by the end of the call, so that the outcome is known. */
   Place enter(long lease, ByteString value) {
     ByteString key = prefix.concat(ByteString.copyFromUtf8(hex(lease)));
-    RequestOp owner = RequestOp.newBuilder().setRequestRange(oldest()).build();
+    RequestOp count = RequestOp.newBuilder().setRequestRange(all().setCountOnly(true)).build();
     TxnRequest request =
         TxnRequest.newBuilder()
             .addCompare(LocalStore.created(key, 0))
             .addSuccess(RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(key).setValue(value).setLease(lease)))
-            .addSuccess(owner)
+            .addSuccess(count)
             .addFailure(RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(key)))
-            .addFailure(owner)
+            .addFailure(RequestOp.newBuilder().setRequestRange(oldest()))
             .build();
     TxnResponse answer = Untouched.call(() -> store.txn(request));
     if (answer.getSucceeded()) {
@@ -69,32 +73,40 @@ final class WaitingLine {
    * @return empty if the key has been deleted since, or belongs to another lease. A key that was created again is another place, further back.
    */
   Optional<ResponseHeader> awaitOwnership(Place place, long lease) {
-    awaitTurn(place.revision());
+    awaitTurn(place);
     RangeResponse own = store.range(RangeRequest.newBuilder().setKey(place.key()).build());
     boolean held = own.getKvsList().stream().anyMatch(kv -> kv.getCreateRevision() == place.revision() && kv.getLease() == lease);
     return held ? Optional.of(own.getHeader()) : Optional.empty();
   }
 
-  /** Waits until nobody stands before this revision. */
-  private void awaitTurn(long revision) {
-    RangeRequest before =
-        all().setSortTarget(RangeRequest.SortTarget.CREATE).setSortOrder(RangeRequest.SortOrder.DESCEND).setLimit(1).setMaxCreateRevision(revision - 1).build();
-    while (true) {
-      RangeResponse nearest = store.range(before);
-      if (nearest.getKvsCount() == 0) {
-        return;
+  /** Waits until no key from before the place exists. Only a waiter that knows of none reads the line, and it does so for those behind it too. */
+  private void awaitTurn(Place place) {
+    KnownWaiters known = store.waitersOf(prefix);
+    known.add(new Waiter(place.revision(), place.key()));
+    while (!known.hasNoneBefore(place.revision())) {
+      Optional<Waiter> ahead = known.before(place.revision());
+      if (ahead.isEmpty()) {
+        known.addOldest(store.range(oldest().toBuilder().setLimit(KEYS_PER_READ).setKeysOnly(true).build()));
+      } else if (awaitDeletion(ahead.get())) {
+        known.removeDeleted(ahead.get());
       }
-      awaitDeletion(nearest.getKvs(0).getKey(), nearest.getHeader().getRevision());
     }
   }
 
-  private void awaitDeletion(ByteString key, long from) {
-    WatchCreateRequest request = WatchCreateRequest.newBuilder().setKey(key).setStartRevision(from).addFilters(WatchCreateRequest.FilterType.NOPUT).build();
+  /** Returns false if a compaction has ended the watch first. */
+  private boolean awaitDeletion(Waiter waiter) {
+    RangeResponse present = store.range(RangeRequest.newBuilder().setKey(waiter.key()).setKeysOnly(true).build());
+    if (present.getKvsList().stream().noneMatch(kv -> kv.getCreateRevision() == waiter.revision())) {
+      return true;
+    }
+    WatchCreateRequest request =
+        WatchCreateRequest.newBuilder().setKey(waiter.key()).setStartRevision(present.getHeader().getRevision() + 1).addFilters(WatchCreateRequest.FilterType.NOPUT).build();
     try (LocalStore.Watching watching = store.watch(request)) {
       WatchResponse response = watching.next();
       while (response != null && response.getEventsList().stream().noneMatch(event -> event.getType() == Event.EventType.DELETE)) {
         response = watching.next();
       }
+      return response != null;
     }
   }
 

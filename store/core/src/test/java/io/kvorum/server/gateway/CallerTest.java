@@ -15,6 +15,7 @@ import io.kvorum.server.front.HttpRequest;
 import io.kvorum.server.front.HttpResponse;
 import io.kvorum.server.front.LocalPort;
 import io.kvorum.server.recipe.LockService;
+import io.kvorum.server.share.HeapBudget;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -60,7 +61,7 @@ class CallerTest {
             answer.onCompleted();
           }
         };
-    port.start(List.of(KVGrpc.bindService(keys), new LockService(port::channel, threads).bindService()), List.of(new Guard()), null);
+    port.start(List.of(KVGrpc.bindService(keys), new LockService(port::channel, threads, new HeapBudget(Long.MAX_VALUE)).bindService()), List.of(new Guard()), null);
   }
 
   @AfterEach

@@ -158,8 +158,9 @@ final class ClientServices {
         new StandbyService(shared.standby, lease, threads.programs()).bindService(),
         shared.load.service().bindService(),
         backups.bindService(),
-        new LockService(local::channel, threads.programs()).bindService(),
-        new ElectionService(local::channel, threads.programs()).bindService(),
+        new LockService(local::channel, threads.programs(), replica.ledger().heap()).bindService(),
+        new ElectionService(local::channel, threads.programs(), replica.ledger().heap())
+            .bindService(),
         health.bindService());
   }
 
