@@ -36,6 +36,7 @@ final class HeaderLimits {
   private static final int LINES_MAX = 10_000;
   private static final int HEAP_SHARE = 16;
   private static final int SEPARATOR_BYTES = ": \r\n".length();
+  private static final int FRAME_BYTES = "  HTTP/1.1\r\n\r\n".length();
 
   private final InboundBudget budget;
   private long undecodedBytes;
@@ -90,9 +91,9 @@ final class HeaderLimits {
     pipeline.remove(BehindCodec.class);
   }
 
-  /** Estimates the size of a request's target and headers on the wire. */
+  /** Estimates the size of a request's first line and headers on the wire. */
   static int bytes(HttpRequest request) {
-    int bytes = request.uri().length();
+    int bytes = request.method().name().length() + request.uri().length() + FRAME_BYTES;
     for (Map.Entry<String, String> header : request.headers()) {
       bytes += header.getKey().length() + header.getValue().length() + SEPARATOR_BYTES;
     }
@@ -175,7 +176,7 @@ final class HeaderLimits {
         if (decoded.decoderResult().cause() instanceof TooLongFrameException) {
           refuse(HttpResponseStatus.REQUEST_HEADER_FIELDS_TOO_LARGE);
         } else if (decoded instanceof HttpRequest request) {
-          charge(bytes(request), request.headers().size());
+          charge(bytes(request), 1 + request.headers().size());
         }
       }
       if (refused) {
