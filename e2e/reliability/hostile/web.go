@@ -254,7 +254,7 @@ func gateway(ctx context.Context, t *target) error {
 		{"deep objects", "/v3/kv/range", strings.Repeat(`{"a":`, depth/5), 400},
 		{"deep transactions", "/v3/kv/txn", strings.Repeat(`{"success":[{"request_txn":`, 20_000) + "{}" + strings.Repeat("}]}", 20_000), 400},
 		{"deep in a stream", "/v3/lease/keepalive", strings.Repeat("[", depth), 200},
-		{"a body that is too large", "/v3/kv/put", `{"key":"YQ==","value":"` + strings.Repeat("A", 8<<20) + `"}`, 413},
+		{"a body that is too large", "/v3/kv/put", `{"key":"YQ==","value":"` + strings.Repeat("A", 8<<20) + `"}`, 429},
 		{"a message that is too large", "/v3/kv/put", `{"key":"YQ==","value":"` + strings.Repeat("A", 3<<20) + `"}`, 429},
 		{"much white space", "/v3/kv/range", strings.Repeat(" ", 1_900_000) + `{"key":"YQ=="}`, 200},
 		{"bytes that are no text", "/v3/kv/range", "{\"key\":\"\xff\xfe\"}", 400},

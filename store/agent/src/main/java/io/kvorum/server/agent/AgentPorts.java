@@ -53,7 +53,7 @@ final class AgentPorts implements AutoCloseable {
   private static final int PROBE_BYTES = 64 << 10;
   private static final long GRACE_MILLIS = 500;
   private static final GrpcPort.Bounds BOUNDS =
-      new GrpcPort.Bounds(REQUEST_BYTES_MAX, 2 * REQUEST_BYTES_MAX, STREAMS_MAX, KEEP_ALIVE_MIN_MILLIS, false, KEEP_ALIVE_MILLIS, KEEP_ALIVE_TIMEOUT_MILLIS, false);
+      new GrpcPort.Bounds(REQUEST_BYTES_MAX, MemoryShares.ofProcess().jsonBodyBytes(REQUEST_BYTES_MAX), STREAMS_MAX, KEEP_ALIVE_MIN_MILLIS, false, KEEP_ALIVE_MILLIS, KEEP_ALIVE_TIMEOUT_MILLIS, false);
 
   private final LocalSettings settings;
   private final EventLoops loops;

@@ -2,6 +2,7 @@ package io.kvorum.server.runtime;
 
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerServiceDefinition;
+import io.kvorum.server.base.MemoryShares;
 import io.kvorum.server.base.ProcessLimits;
 import io.kvorum.server.base.Version;
 import io.kvorum.server.config.ServerConfig;
@@ -133,8 +134,7 @@ final class ClientPorts implements AutoCloseable {
 
   private GrpcPort.Bounds bounds() {
     int messageBytes = config.limits().maxMessageBytes();
-    // In JSON bytes are a third longer.
-    int bodyBytes = (int) Math.min(Integer.MAX_VALUE, 2L * messageBytes);
+    int bodyBytes = MemoryShares.ofProcess().jsonBodyBytes(messageBytes);
     ServerConfig.Grpc limits = config.grpc();
     return new GrpcPort.Bounds(
         messageBytes, bodyBytes, limits.maxConcurrentStreams(), limits.keepAliveMinTime().toMillis(), false,

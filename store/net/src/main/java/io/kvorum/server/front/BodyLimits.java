@@ -24,8 +24,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * Counts the bodies of large HTTP/1.1 requests against the {@link InboundBudget}, from their first
  * byte until the response is written. This handler is between the HTTP codec and the aggregator. A
- * request that exceeds the budget, or its user's share of the connections, gets an error in the
- * gateway's format, and its connection is closed.
+ * request that is too large, or exceeds the budget or its user's share of the connections, gets an
+ * error in the gateway's format, and its connection is closed.
  */
 final class BodyLimits extends ChannelDuplexHandler {
 
@@ -36,6 +36,7 @@ final class BodyLimits extends ChannelDuplexHandler {
   private static final long CLOSE_SECONDS = 1;
 
   private final InboundBudget budget;
+  private final int bodyBytesMax;
 
   /** The bytes reserved for each request that has no response yet, oldest first. */
   private final ArrayDeque<Long> held = new ArrayDeque<>();
@@ -45,10 +46,14 @@ final class BodyLimits extends ChannelDuplexHandler {
 
   private long requestedBytes;
 
+  /** The size of the current body, as far as it is known. */
+  private long bodyBytes;
+
   /** Completes when a refusal has been sent. It is null until a request is refused. */
   private ChannelPromise refused;
 
-  BodyLimits(InboundBudget budget) {
+  BodyLimits(InboundBudget budget, int bodyBytesMax) {
+    this.bodyBytesMax = bodyBytesMax;
     this.budget = budget;
   }
 
@@ -73,13 +78,24 @@ final class BodyLimits extends ChannelDuplexHandler {
       super.channelRead(context, message);
     } else {
       ReferenceCountUtil.release(message);
-      refuse(context, owner.isOk() ? budget.refusal() : owner);
+      refuse(context, owner.isOk() ? refusal() : owner);
     }
+  }
+
+  private Status refusal() {
+    return bodyBytes > bodyBytesMax ? tooLarge(bodyBytes, bodyBytesMax) : budget.refusal();
+  }
+
+  /** etcd's error, with the sizes of the body, because that of the message is not known yet. */
+  static Status tooLarge(long bytes, int bytesMax) {
+    return Status.RESOURCE_EXHAUSTED.withDescription(
+        "grpc: received message larger than max (" + bytes + " vs. " + bytesMax + ")");
   }
 
   private boolean admits(Object message) {
     if (message instanceof HttpRequest request) {
       held.add(0L);
+      bodyBytes = 0;
       if (Http1Connection.isStreamed(request)) {
         // Its StreamedBody counts the bytes.
         announced = true;
@@ -101,8 +117,9 @@ final class BodyLimits extends ChannelDuplexHandler {
   }
 
   private boolean take(long bytes) {
-    if (!budget.take(bytes)) {
-      requestedBytes = bytes;
+    bodyBytes += bytes;
+    if (bodyBytes > bodyBytesMax || !budget.take(bytes)) {
+      requestedBytes = Math.min(bytes, bodyBytesMax);
       return false;
     }
     held.add(held.removeLast() + bytes);
@@ -140,7 +157,11 @@ final class BodyLimits extends ChannelDuplexHandler {
     Runnable send =
         () -> {
           context.writeAndFlush(response, refused);
-          context.executor().schedule(() -> context.close(), CLOSE_SECONDS, TimeUnit.SECONDS);
+          // A retry cannot help here, so a client that sends all before it reads must get this
+          // error.
+          if (bodyBytes <= bodyBytesMax) {
+            context.executor().schedule(() -> context.close(), CLOSE_SECONDS, TimeUnit.SECONDS);
+          }
         };
     long delayNanos = budget.chargeRefusal(requestedBytes);
     if (delayNanos == 0) {

@@ -96,7 +96,7 @@ final class Http1Connection extends ChannelDuplexHandler {
     HeaderLimits.installCodec(pipeline, headers);
     InboundBudget requests = inbound == null ? null : inbound.forConnection(pipeline.channel());
     if (inbound != null) {
-      pipeline.addLast(new BodyLimits(requests));
+      pipeline.addLast(new BodyLimits(requests, maxBodyBytes));
     }
     pipeline.addLast(
         new HttpObjectAggregator(maxBodyBytes) {

@@ -49,7 +49,7 @@ final class Http2Requests extends Http2FrameListenerDecorator {
   private static final class Request {
     private final Http2Headers headers;
     private final Http2Exchange exchange;
-    private final ByteArrayOutputStream body = new ByteArrayOutputStream();
+    private ByteArrayOutputStream body = new ByteArrayOutputStream();
     private Optional<StreamedBody> streamed = Optional.empty();
     private long heldBytes;
     private boolean answered;
@@ -241,7 +241,7 @@ final class Http2Requests extends Http2FrameListenerDecorator {
    */
   private void hold(Request request, long whole) {
     if (whole > maxBodyBytes) {
-      refuse(request, HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE);
+      refuseAsGateway(request, BodyLimits.tooLarge(whole, maxBodyBytes));
     } else if (inbound != null && whole > InboundBudget.SMALL_BYTES && whole > request.heldBytes) {
       if (inbound.take(whole - request.heldBytes)) {
         request.heldBytes = whole;
@@ -289,6 +289,8 @@ final class Http2Requests extends Http2FrameListenerDecorator {
       return;
     }
     request.answered = true;
+    // The buffer can be twice as large as the copy that the handler gets.
+    request.body = new ByteArrayOutputStream(0);
     try {
       handler.handle(decoded, request.exchange);
     } catch (RuntimeException e) {

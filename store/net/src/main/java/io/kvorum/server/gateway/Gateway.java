@@ -9,6 +9,8 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.etcdserverpb.AuthGrpc;
 import io.kvorum.protocol.etcdserverpb.ClusterGrpc;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
@@ -27,9 +29,11 @@ import io.kvorum.protocol.v1.TimesGrpc;
 import io.kvorum.protocol.v1.UsageGrpc;
 import io.kvorum.protocol.v3electionpb.ElectionGrpc;
 import io.kvorum.protocol.v3lockpb.LockGrpc;
+import io.kvorum.server.base.MemoryShares;
 import io.kvorum.server.front.HttpHandler;
 import io.kvorum.server.front.HttpRequest;
 import io.kvorum.server.front.StreamedBody;
+import io.kvorum.server.share.HeapBudget;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
@@ -51,6 +55,7 @@ public final class Gateway implements HttpHandler {
   private final Executor threads;
   private final Supplier<Parts> parts;
   private final int maxMessageBytes;
+  private final JsonBudget budget;
   private final Parsing parsing;
 
   /** Decides when the body of a request is parsed. */
@@ -69,11 +74,13 @@ public final class Gateway implements HttpHandler {
    * @param maxMessageBytes largest request, as on the way of gRPC
    */
   public Gateway(Supplier<Channel> services, Executor threads, int maxMessageBytes) {
-    this(services, threads, maxMessageBytes, (_, _, parse) -> threads.execute(parse));
+    this(services, threads, maxMessageBytes, new HeapBudget(Long.MAX_VALUE), (_, _, parse) -> threads.execute(parse));
   }
 
-  /** As the other constructor, for a server whose clients take turns. */
-  public Gateway(Supplier<Channel> services, Executor threads, int maxMessageBytes, Parsing parsing) {
+  /** As the other constructor, for a server whose clients take turns, and whose data leaves less heap for requests as it grows. */
+  public Gateway(Supplier<Channel> services, Executor threads, int maxMessageBytes, HeapBudget heap, Parsing parsing) {
+    long shareBytes = MemoryShares.ofProcess().jsonRequestBytes();
+    this.budget = new JsonBudget(() -> Math.min(shareBytes, heap.besideDataBytes()));
     this.parsing = parsing;
     this.maxMessageBytes = maxMessageBytes;
     this.services = services;
@@ -143,7 +150,7 @@ public final class Gateway implements HttpHandler {
   /** Starts a call whose requests are still arriving. */
   private StreamExchange stream(HttpRequest request, GatewayMethod method, Responder responder, Consumer<Consumer<byte[]>> receive) {
     JsonForms forms = parts.get().forms();
-    SocketRequests requests = new SocketRequests(receive, threads, method.request(), forms);
+    SocketRequests requests = new SocketRequests(receive, threads, method.request(), forms, budget);
     StreamExchange exchange = new StreamExchange(call(method), responder, forms, requests);
     requests.onMore(exchange::send);
     exchange.start(metadata(request));
@@ -176,22 +183,27 @@ public final class Gateway implements HttpHandler {
     if (request.streamed().isPresent()) {
       StreamedBody body = request.streamed().get();
       StreamExchange exchange = stream(request, method, responder, body::receive);
-      body.onOverflow(() -> threads.execute(exchange::refuse));
+      body.onOverflow(() -> threads.execute(() -> exchange.refuse(EtcdError.TOO_MANY_REQUESTS.status())));
       return;
     }
     JsonValues values = new JsonValues(new String(request.body(), StandardCharsets.UTF_8));
     if (method.takesManyRequests()) {
       ClientCall<Message, Message> call = call(method);
-      new StreamExchange(call, responder, forms, new Requests.Written(values, method.request(), forms)).start(metadata(request));
+      new StreamExchange(call, responder, forms, new Requests.Written(values, method.request(), forms, budget)).start(metadata(request));
       return;
     }
-    Message message;
-    try {
-      message = values.hasNext() ? forms.read(values.next(), method.request()) : method.request();
+    String json = values.hasNext() ? values.next() : "{}";
+    try (JsonBudget.Reservation memory = budget.reserve(json)) {
+      send(request, responder, method, forms.read(json, method.request()), memory);
     } catch (InvalidProtocolBufferException wrong) {
       responder.respond(forms.refusal(Status.INVALID_ARGUMENT.withDescription(wrong.getMessage())));
-      return;
+    } catch (StatusRuntimeException noMemory) {
+      responder.respond(forms.refusal(noMemory.getStatus()));
     }
+  }
+
+  private void send(HttpRequest request, Responder responder, GatewayMethod method, Message message, JsonBudget.Reservation memory) {
+    JsonForms forms = parts.get().forms();
     if (message.getSerializedSize() > maxMessageBytes) {
       String text = "grpc: received message larger than max (" + message.getSerializedSize() + " vs. " + maxMessageBytes + ")";
       responder.respond(forms.refusal(Status.RESOURCE_EXHAUSTED.withDescription(text)));
@@ -201,7 +213,9 @@ public final class Gateway implements HttpHandler {
       new StreamExchange(call(method), responder, forms, Requests.one(message)).start(metadata(request));
     } else {
       ClientCall<Message, Message> call = services.get().newCall(method.grpc(), CallOptions.DEFAULT);
-      new UnaryExchange(call, responder, forms, changesNothing(message), threads).start(metadata(request), message);
+      // A transaction keeps its many objects until it ends. Other messages have few, and may wait for ever.
+      Runnable onClose = message instanceof TxnRequest ? memory.transfer()::close : () -> {};
+      new UnaryExchange(call, responder, forms, changesNothing(message), threads, onClose).start(metadata(request), message);
     }
   }
 

@@ -5,7 +5,7 @@ import com.google.protobuf.Message;
 
 /** The requests of one call, read one at a time. */
 interface Requests {
-  /** The next request; null when there is none now. */
+  /** The next request; null when there is none now. Throws a {@code StatusRuntimeException} if there is no heap to parse it. */
   Message next();
 
   /** Whether there will be no more, once {@link #next} has answered null. */
@@ -37,9 +37,11 @@ interface Requests {
     private final JsonValues values;
     private final Message empty;
     private final JsonForms forms;
+    private final JsonBudget budget;
     private boolean failed;
 
-    Written(JsonValues values, Message empty, JsonForms forms) {
+    Written(JsonValues values, Message empty, JsonForms forms, JsonBudget budget) {
+      this.budget = budget;
       this.values = values;
       this.empty = empty;
       this.forms = forms;
@@ -50,8 +52,9 @@ interface Requests {
       if (failed || !values.hasNext()) {
         return null;
       }
-      try {
-        return forms.read(values.next(), empty);
+      String json = values.next();
+      try (var _ = budget.reserve(json)) {
+        return forms.read(json, empty);
       } catch (InvalidProtocolBufferException wrong) {
         LOG.log(System.Logger.Level.DEBUG, "cannot parse a request of a JSON gateway stream", wrong);
         failed = true;

@@ -11,6 +11,7 @@ final class SocketRequests implements Requests {
   private final Executor threads;
   private final Message empty;
   private final JsonForms forms;
+  private final JsonBudget budget;
   private Runnable onMore = () -> {};
   private Requests.Written message;
   private boolean waiting;
@@ -20,7 +21,8 @@ final class SocketRequests implements Requests {
    * @param receive runs an action with the next message, or with null after the last
    * @param threads where messages are read
    */
-  SocketRequests(Consumer<Consumer<byte[]>> receive, Executor threads, Message empty, JsonForms forms) {
+  SocketRequests(Consumer<Consumer<byte[]>> receive, Executor threads, Message empty, JsonForms forms, JsonBudget budget) {
+    this.budget = budget;
     this.receive = receive;
     this.threads = threads;
     this.empty = empty;
@@ -48,7 +50,7 @@ final class SocketRequests implements Requests {
     synchronized (this) {
       waiting = false;
       ended = bytes == null;
-      message = ended ? null : new Requests.Written(new JsonValues(new String(bytes, StandardCharsets.UTF_8)), empty, forms);
+      message = ended ? null : new Requests.Written(new JsonValues(new String(bytes, StandardCharsets.UTF_8)), empty, forms, budget);
     }
     onMore.run();
   }

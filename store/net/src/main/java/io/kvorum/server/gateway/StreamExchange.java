@@ -4,6 +4,7 @@ import com.google.protobuf.Message;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.kvorum.client.EtcdError;
 import io.kvorum.server.front.HttpHandler;
 import io.kvorum.server.front.HttpResponse;
@@ -22,7 +23,7 @@ final class StreamExchange extends ClientCall.Listener<Message> {
   private final JsonForms forms;
   private final Requests requests;
   private boolean requestsDone;
-  private volatile boolean refused;
+  private volatile Status refusal;
   private HttpHandler.Stream out;
 
   StreamExchange(ClientCall<Message, Message> call, HttpHandler.Responder responder, JsonForms forms, Requests requests) {
@@ -46,15 +47,21 @@ final class StreamExchange extends ClientCall.Listener<Message> {
   }
 
   /** Ends the call, because a request or a response has found no memory. */
-  void refuse() {
-    refused = true;
+  void refuse(Status reason) {
+    refusal = reason;
     cancel("no memory for the call");
   }
 
   /** Sends what there is to send. */
   synchronized void send() {
     while (!requestsDone && call.isReady()) {
-      Message request = requests.next();
+      Message request;
+      try {
+        request = requests.next();
+      } catch (StatusRuntimeException noMemory) {
+        refuse(noMemory.getStatus());
+        return;
+      }
       if (request != null) {
         call.sendMessage(request);
       } else if (requests.over()) {
@@ -73,12 +80,12 @@ final class StreamExchange extends ClientCall.Listener<Message> {
 
   @Override
   public void onMessage(Message message) {
-    if (refused) {
+    if (refusal != null) {
       return;
     }
     byte[] line = forms.resultLine(message);
     if (line.length > OutboundBudget.SMALL_BYTES && !responder.reserve(line.length)) {
-      refuse();
+      refuse(EtcdError.TOO_MANY_REQUESTS.status());
       return;
     }
     begin();
@@ -92,7 +99,7 @@ final class StreamExchange extends ClientCall.Listener<Message> {
 
   @Override
   public void onClose(Status ended, Metadata trailers) {
-    Status status = refused ? EtcdError.TOO_MANY_REQUESTS.status() : ended;
+    Status status = refusal == null ? ended : refusal;
     if (status.isOk()) {
       // Without a single line there is nothing whose type could be told.
       (out == null ? responder.stream(OK, Map.of()) : out).end();

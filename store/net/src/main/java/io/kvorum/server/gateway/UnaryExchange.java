@@ -24,14 +24,17 @@ final class UnaryExchange extends ClientCall.Listener<Message> {
   private final boolean changesNothing;
   private Map<String, String> more = Map.of();
   private final Executor threads;
+  private final Runnable onClose;
   private Message answer;
   private Status refusal;
 
   /**
    * @param changesNothing the call: its answer may be refused when there is no room for it
    * @param threads write the JSON
+   * @param onClose runs when the call has ended
    */
-  UnaryExchange(ClientCall<Message, Message> call, HttpHandler.Responder responder, JsonForms forms, boolean changesNothing, Executor threads) {
+  UnaryExchange(ClientCall<Message, Message> call, HttpHandler.Responder responder, JsonForms forms, boolean changesNothing, Executor threads, Runnable onClose) {
+    this.onClose = onClose;
     this.threads = threads;
     this.changesNothing = changesNothing;
     this.call = call;
@@ -72,6 +75,7 @@ final class UnaryExchange extends ClientCall.Listener<Message> {
 
   @Override
   public void onClose(Status status, Metadata trailers) {
+    onClose.run();
     if (!status.isOk() || answer == null) {
       responder.respond(forms.refusal(refusal == null ? status : refusal));
     } else {

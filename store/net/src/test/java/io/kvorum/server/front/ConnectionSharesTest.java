@@ -88,7 +88,7 @@ class ConnectionSharesTest {
   private FullHttpResponse refusalOfHttpRequest(String token) {
     connect();
     EmbeddedChannel channel = all.getLast();
-    channel.pipeline().addLast(new BodyLimits(new InboundBudget(1, () -> 0)));
+    channel.pipeline().addLast(new BodyLimits(new InboundBudget(1, () -> 0), Integer.MAX_VALUE));
     var request = new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.POST, "/v3/kv/range");
     request.headers().set("Authorization", token);
     channel.writeInbound(request);
@@ -125,7 +125,7 @@ class ConnectionSharesTest {
     for (int bytes : new int[] {large, large, large - 1, large}) {
       connect();
       EmbeddedChannel channel = all.getLast();
-      channel.pipeline().addLast(new BodyLimits(memory.forConnection(channel)));
+      channel.pipeline().addLast(new BodyLimits(memory.forConnection(channel), Integer.MAX_VALUE));
       var request = new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.POST, "/v3/kv/put");
       request.headers().set("Authorization", "buggy").setInt("Content-Length", bytes);
       channel.writeInbound(request, LastHttpContent.EMPTY_LAST_CONTENT);

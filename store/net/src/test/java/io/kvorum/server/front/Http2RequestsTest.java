@@ -212,11 +212,18 @@ class Http2RequestsTest {
     for (int i = 0; i < many.size(); i++) {
       assertThat(many.get(i).get(20, TimeUnit.SECONDS).body()).hasSize(i);
     }
+    for (int bytes = MAX_BODY - 1; bytes <= MAX_BODY; bytes++) {
+      assertThat(send(request("/echo").POST(BodyPublishers.ofByteArray(new byte[bytes]))).body())
+          .hasSize(bytes);
+    }
     try {
-      assertThat(
-              send(request("/echo").POST(BodyPublishers.ofByteArray(new byte[MAX_BODY + 1])))
-                  .statusCode())
-          .isEqualTo(413);
+      var refusal = send(request("/echo").POST(BodyPublishers.ofByteArray(new byte[MAX_BODY + 1])));
+      assertThat(refusal.statusCode()).isEqualTo(429);
+      assertThat(refusal.body())
+          .asString()
+          .isEqualTo(
+              "{\"code\":8,\"message\":\"grpc: received message larger than max (%d vs. %d)\"}",
+              MAX_BODY + 1, MAX_BODY);
     } catch (java.io.IOException resetWhileSending) {
       assertThat(resetWhileSending)
           .as("the client may see the reset before the answer")

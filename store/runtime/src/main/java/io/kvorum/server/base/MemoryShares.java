@@ -7,6 +7,9 @@ package io.kvorum.server.base;
  * @param heapBytes the maximum heap size
  */
 public record MemoryShares(long heapBytes) {
+  /** How many times its size a JSON text of long strings takes while it is parsed. */
+  public static final int JSON_COPIES = 6;
+
   private static final long WATCH_QUEUE_BYTES_MAX = 64L << 20;
 
   /** The shares of this JVM. */
@@ -53,6 +56,20 @@ public record MemoryShares(long heapBytes) {
   /** Heap and direct memory together for one response of the JSON gateway. */
   public long jsonResponseBytes() {
     return Math.min(Integer.MAX_VALUE, heapBytes / 2);
+  }
+
+  /** Heap for all requests of the JSON gateway that are being parsed at one time. */
+  public long jsonRequestBytes() {
+    return heapBytes / 2;
+  }
+
+  /**
+   * Returns the largest body of a request to the JSON gateway. Base64 makes a message a third
+   * longer, and field names add to that. A body that could never be parsed is not received either.
+   */
+  public int jsonBodyBytes(int messageBytes) {
+    return Math.clamp(
+        jsonRequestBytes() / JSON_COPIES, 0, Math.clamp(2L * messageBytes, 0, Integer.MAX_VALUE));
   }
 
   /** Heap for the key index, the leases, and the users and roles. */

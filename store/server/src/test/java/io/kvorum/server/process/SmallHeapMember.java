@@ -36,11 +36,13 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
 /** One member as a process whose heap is smaller than the data that tests give it. */
 final class SmallHeapMember implements AutoCloseable {
   static final String JVM_OPTIONS = "-Xms64m -Xmx64m -Xmn8m";
+  static final String SMALLEST_DOCUMENTED_HEAP = "-Xmx128m";
   static final int OPS_PER_TXN = 2_000;
   private static final int BYTES_PER_TXN = 1_000_000;
   private static final long DEADLINE_SECONDS = 120;
@@ -49,17 +51,24 @@ final class SmallHeapMember implements AutoCloseable {
   private static final String LONG_REQUESTS = "--election-timeout=20000";
 
   final Processes processes;
+  private final String jvmOptions;
+  private final String[] flags;
   private Process process;
 
   SmallHeapMember(Path directory) throws Exception {
+    this(directory, JVM_OPTIONS, "--max-txn-ops=" + OPS_PER_TXN);
+  }
+
+  SmallHeapMember(Path directory, String jvmOptions, String... flags) throws Exception {
+    this.jvmOptions = jvmOptions;
+    this.flags = Stream.concat(Stream.of(flags), Stream.of(LONG_REQUESTS)).toArray(String[]::new);
     processes = new Processes(directory, 1);
     start();
   }
 
   void start() throws Exception {
     Path program = Processes.DIST.resolve("bin").resolve("kvorum");
-    process =
-        processes.start(program, JVM_OPTIONS, 0, "--max-txn-ops=" + OPS_PER_TXN, LONG_REQUESTS);
+    process = processes.start(program, jvmOptions, 0, flags);
     processes.awaitReady(0);
     // Waits for the connection, so that later calls can fail at once if the member has died.
     processes.status(0);
