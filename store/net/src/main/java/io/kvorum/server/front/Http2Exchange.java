@@ -31,6 +31,7 @@ final class Http2Exchange implements HttpHandler.Responder, HttpHandler.Stream {
   private ChannelFuture written;
   private Runnable onGone;
   private boolean complete;
+  private boolean awaitsEndOfRequest;
   private boolean gone;
 
   /**
@@ -73,6 +74,11 @@ final class Http2Exchange implements HttpHandler.Responder, HttpHandler.Stream {
     });
   }
 
+  /** Lets the client send the rest of its request, because many drop a response at a reset. */
+  void awaitEndOfRequest() {
+    awaitsEndOfRequest = true;
+  }
+
   /** Responds with status 500 after a handler has thrown an exception. */
   void failed(RuntimeException reason, String path) {
     LOG.error("HTTP handler failed", reason, "path", path);
@@ -111,7 +117,7 @@ final class Http2Exchange implements HttpHandler.Responder, HttpHandler.Stream {
 
   /**
    * Completes the exchange. If the client is still sending its request, the stream is reset once
-   * the response is written.
+   * the response is written, unless {@link #awaitEndOfRequest} was called.
    */
   private void finish() {
     complete = true;
@@ -123,7 +129,9 @@ final class Http2Exchange implements HttpHandler.Responder, HttpHandler.Stream {
     written.addListener(taken -> {
       release();
       Http2Stream open = connection.connection().stream(stream);
-      if (open != null && open.state() == Http2Stream.State.HALF_CLOSED_LOCAL) {
+      if (!awaitsEndOfRequest
+          && open != null
+          && open.state() == Http2Stream.State.HALF_CLOSED_LOCAL) {
         connection.resetStream(context, stream, Http2Error.NO_ERROR.code(), context.newPromise());
         connection.flush(context);
       }

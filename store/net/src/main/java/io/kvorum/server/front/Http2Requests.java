@@ -230,6 +230,8 @@ final class Http2Requests extends Http2FrameListenerDecorator {
     CharSequence length = request.headers.get(HttpHeaderNames.CONTENT_LENGTH);
     try {
       hold(request, length == null ? 0 : Long.parseLong(length.toString()));
+      // A buffer that grows would take up to twice as much as is reserved.
+      request.body = new ByteArrayOutputStream((int) request.heldBytes);
     } catch (NumberFormatException e) {
       refuse(request, HttpResponseStatus.BAD_REQUEST);
     }
@@ -241,14 +243,19 @@ final class Http2Requests extends Http2FrameListenerDecorator {
    */
   private void hold(Request request, long whole) {
     if (whole > maxBodyBytes) {
-      refuseAsGateway(request, BodyLimits.tooLarge(whole, maxBodyBytes));
+      refuseBody(request, BodyLimits.tooLarge(whole, maxBodyBytes));
     } else if (inbound != null && whole > InboundBudget.SMALL_BYTES && whole > request.heldBytes) {
       if (inbound.take(whole - request.heldBytes)) {
         request.heldBytes = whole;
       } else {
-        refuseAsGateway(request, inbound.refusal());
+        refuseBody(request, inbound.refusal());
       }
     }
+  }
+
+  private static void refuseBody(Request request, Status refusal) {
+    request.exchange.awaitEndOfRequest();
+    refuseAsGateway(request, refusal);
   }
 
   private static void refuseAsGateway(Request request, Status refusal) {
@@ -289,7 +296,7 @@ final class Http2Requests extends Http2FrameListenerDecorator {
       return;
     }
     request.answered = true;
-    // The buffer can be twice as large as the copy that the handler gets.
+    // The handler has its own copy.
     request.body = new ByteArrayOutputStream(0);
     try {
       handler.handle(decoded, request.exchange);

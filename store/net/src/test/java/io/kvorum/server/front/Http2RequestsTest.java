@@ -216,18 +216,14 @@ class Http2RequestsTest {
       assertThat(send(request("/echo").POST(BodyPublishers.ofByteArray(new byte[bytes]))).body())
           .hasSize(bytes);
     }
-    try {
-      var refusal = send(request("/echo").POST(BodyPublishers.ofByteArray(new byte[MAX_BODY + 1])));
+    for (int bytes : List.of(MAX_BODY + 1, 20 * MAX_BODY)) {
+      var refusal = send(request("/echo").POST(BodyPublishers.ofByteArray(new byte[bytes])));
       assertThat(refusal.statusCode()).isEqualTo(429);
       assertThat(refusal.body())
           .asString()
           .isEqualTo(
               "{\"code\":8,\"message\":\"grpc: received message larger than max (%d vs. %d)\"}",
-              MAX_BODY + 1, MAX_BODY);
-    } catch (java.io.IOException resetWhileSending) {
-      assertThat(resetWhileSending)
-          .as("the client may see the reset before the answer")
-          .hasMessageContaining("RST_STREAM");
+              bytes, MAX_BODY);
     }
     assertThat(send(request("/echo").POST(BodyPublishers.ofString("x"))).body())
         .as("the connection goes on")
