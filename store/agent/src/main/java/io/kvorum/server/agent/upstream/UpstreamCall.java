@@ -173,6 +173,7 @@ final class UpstreamCall<Q, R> extends ClientCall<Q, R> {
       Attempt next = new Attempt(member, token, member.channel().newCall(method, options.withStreamTracerFactory(sent)), sent);
       attempt = next;
       next.call.start(next, own);
+      next.started = true;
       if (requested > 0) {
         next.call.request((int) Math.min(Integer.MAX_VALUE, requested));
       }
@@ -299,7 +300,7 @@ final class UpstreamCall<Q, R> extends ClientCall<Q, R> {
   @Override
   public boolean isReady() {
     Attempt now = attempt;
-    return now != null && now.call.isReady();
+    return now != null && now.started && now.call.isReady();
   }
 
   /** Knows whether an attempt has left. */
@@ -326,6 +327,9 @@ final class UpstreamCall<Q, R> extends ClientCall<Q, R> {
     private final Sent sent;
     private Metadata received = new Metadata();
     private boolean abandoned;
+
+    /** gRPC throws if another thread asks a call whether it is ready while it starts. */
+    private volatile boolean started;
 
     Attempt(Member member, String token, ClientCall<Q, R> call, Sent sent) {
       this.member = member;
@@ -374,6 +378,8 @@ final class UpstreamCall<Q, R> extends ClientCall<Q, R> {
 
     @Override
     public void onReady() {
+      // This can come before the start has returned.
+      started = true;
       if (!abandoned) {
         listener.onReady();
       }

@@ -4,9 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ClientStreamTracer;
+import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.client.Address;
 import io.kvorum.client.ConnectionLimits;
@@ -34,6 +39,7 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -135,6 +141,25 @@ class UpstreamTest {
 
   private static final RangeRequest GET = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
   private static final PutRequest PUT = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
+
+  @Test
+  void a_call_is_not_ready_while_its_attempt_starts() throws Exception {
+    Upstream upstream = upstream(new Scripted(7, null).address());
+    kv(upstream).range(GET);
+    AtomicReference<ClientCall<RangeRequest, RangeResponse>> call = new AtomicReference<>();
+    List<Boolean> readiness = new ArrayList<>();
+    ClientStreamTracer.Factory duringTheStart =
+        new ClientStreamTracer.Factory() {
+          @Override
+          public ClientStreamTracer newClientStreamTracer(ClientStreamTracer.StreamInfo info, Metadata headers) {
+            readiness.add(call.get().isReady());
+            return new ClientStreamTracer() {};
+          }
+        };
+    call.set(upstream.channel().newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT.withStreamTracerFactory(duringTheStart)));
+    assertThat(ClientCalls.futureUnaryCall(call.get(), GET).get(20, TimeUnit.SECONDS).getHeader().getRevision()).isEqualTo(7);
+    assertThat(readiness).containsExactly(false);
+  }
 
   @Test
   void a_read_is_made_again_with_another_member_and_a_write_that_has_left_is_not() throws Exception {
