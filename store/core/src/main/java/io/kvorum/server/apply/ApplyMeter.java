@@ -1,5 +1,6 @@
 package io.kvorum.server.apply;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.internal.LogRequest;
@@ -17,6 +18,7 @@ import java.util.concurrent.atomic.LongAdder;
  */
 public final class ApplyMeter implements MetricSource {
   private static final Log LOG = Log.of(ApplyMeter.class);
+  private static final int SHOWN_KEY_BYTES = 256;
   private static final double FIRST_SECONDS = 0.0001;
   private static final int BOUNDS = 20;
   private static final String APPLY_HELP = "The latency distributions of v2 apply called by backend.";
@@ -98,7 +100,7 @@ public final class ApplyMeter implements MetricSource {
     ranges.increment();
     (succeeded ? rangeSucceeded : rangeFailed).record(nanos);
     if (nanos > slowNanos) {
-      String what = "key:\"" + request.getKey().toStringUtf8() + "\" range_end:\"" + request.getRangeEnd().toStringUtf8() + "\" limit:" + request.getLimit();
+      String what = "key:\"" + shown(request.getKey()) + "\" range_end:\"" + shown(request.getRangeEnd()) + "\" limit:" + request.getLimit();
       slow(nanos, "read-only range ", what, "");
     }
   }
@@ -122,11 +124,16 @@ public final class ApplyMeter implements MetricSource {
     return GoSyntax.text(Duration.ofNanos(nanos));
   }
 
+  /** A key can fill a request, and its escaped form in a log line is several times as long. */
+  private static String shown(ByteString key) {
+    return key.size() <= SHOWN_KEY_BYTES ? key.toStringUtf8() : key.substring(0, SHOWN_KEY_BYTES).toStringUtf8() + "...";
+  }
+
   /** Without values: they may be secrets. */
   private static String describe(RequestKind kind, LogRequest request) {
     if (kind == RequestKind.PUT || kind == RequestKind.PUT_WITH_LEASE) {
       PutRequest put = kind == RequestKind.PUT ? request.getPut() : request.getPutWithLease().getPut();
-      return "put:<key:\"" + put.getKey().toStringUtf8() + "\" value_size:" + put.getValue().size() + " >";
+      return "put:<key:\"" + shown(put.getKey()) + "\" value_size:" + put.getValue().size() + " >";
     }
     return OperationTimes.name(kind) + ":<size:" + request.getSerializedSize() + " >";
   }
