@@ -7,6 +7,7 @@ import org.yaml.snakeyaml.composer.Composer;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
 import org.yaml.snakeyaml.events.Event;
+import org.yaml.snakeyaml.events.NodeEvent;
 import org.yaml.snakeyaml.nodes.Node;
 import org.yaml.snakeyaml.nodes.NodeId;
 import org.yaml.snakeyaml.nodes.Tag;
@@ -81,7 +82,7 @@ record YamlDocument(Optional<Node> root, boolean hasMore) {
   private static final class Counted implements Parser {
     private final String file;
     private final Parser parser;
-    private int events;
+    private int values;
 
     Counted(String file, Parser parser) {
       this.file = file;
@@ -100,11 +101,12 @@ record YamlDocument(Optional<Node> root, boolean hasMore) {
 
     @Override
     public Event getEvent() {
-      if (++events > VALUES_MAX) {
+      Event event = parser.getEvent();
+      if (event instanceof NodeEvent && ++values > VALUES_MAX) {
         throw new YAMLException(
             file + " has more than the limit of " + VALUES_MAX + " keys and values");
       }
-      return parser.getEvent();
+      return event;
     }
   }
 }
