@@ -58,6 +58,15 @@ class LogChunksTest {
   }
 
   @Test
+  void a_chunk_has_at_most_65536_entries() throws IOException {
+    byte[] empty = chunk(0, 0);
+    for (int entries = 65_535; entries <= 65_536; entries++) {
+      assertThat(read(Arrays.copyOf(empty, empty.length + entries), Integer.MAX_VALUE)).hasSize(entries);
+    }
+    assertThatThrownBy(() -> read(Arrays.copyOf(empty, empty.length + 65_537), Integer.MAX_VALUE)).hasMessageContaining("limit of 65536 entries");
+  }
+
+  @Test
   void entries_come_back_as_they_were() throws IOException {
     byte[] chunk = chunk(20, 100);
     List<Entry> entries = read(chunk, 1_000);
