@@ -168,7 +168,7 @@ func TestConfigStructure(t *testing.T) {
 		{name: "anchors and merge keys", file: "x-a: &a {name: first, snapshot-count: 1000, max-wals: 2}\nx-b: &b {name: second, data-dir: merged, max-wals: 3, max-learners: 2}\ndata-dir: before\n<<: [*a, *b]\nsnapshot-count: 3000\n" +
 			"listen-client-urls: &c CLIENT\nadvertise-client-urls: *c\nlisten-peer-urls: &p PEER\ninitial-advertise-peer-urls: *p\nclient-transport-security: &tls {auto-tls: false}\npeer-transport-security: {<<: *tls}\n"},
 		{name: "repeated keys and other letter case", file: configURLs + "name: a\nname: b\nNAME: c\nData-Dir: d\nDATA-DIR: e\nsnapshot-count: 5000\nsnapshot-count:\nMax-Wals: 2\nmax-wals: ~\n\"Initial-Cluster-Token\" : t\n? max-learners\n: 3\n"},
-		{name: "unknown keys", file: configURLs + "name: m\ndata_dir: d\n1: 2\nyes: no\nmore: {a: [1, {b: 2026-13-45}], c: !!set {x}}\nclient-transport-security: {ca: x}\n"},
+		{name: "unknown keys", file: configURLs + "name: m\nsnapshot_count: 5\n1: 2\nyes: no\nmore: {a: [1, {b: 2026-13-45}], c: !!set {x}}\nclient-transport-security: {ca: x}\n"},
 		{name: "old and new names together", file: configURLs + "name: m\nexperimental-initial-corrupt-check: true\nfeature-gates: InitialCorruptCheck=true\nexperimental-watch-progress-notify-interval: 5000000000\nwatch-progress-notify-interval: 5000000000\n"},
 		{name: "several documents", file: "%YAML 1.1\n---\n" + plain + "---\nname: second\n...\n---\n[broken\n"},
 		{name: "a separator at the end", file: "# Source: chart\n---\n" + plain + "\n---\n"},

@@ -239,6 +239,7 @@ final class ConfigFile {
   }
 
   private void unknown(Entry entry, Collection<String> known) {
+    values.unknown(entry.key(), shown(entry));
     Optional<String> meant =
         entry.path().contains(".") && !known.contains(entry.key()) && table.get(entry.key()) != null
             ? Optional.of("move it to the top level")

@@ -6,6 +6,7 @@ import io.kvorum.server.logging.LogSettings;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -65,12 +66,22 @@ public final class ConfigParser {
       values.legacy().apply(table, values, notices);
       log = Checks.log(values);
       ServerConfig config = new Checks(table, values, notices).config(log);
+      refuseMisspeltDataDir(values, config.dataDir());
       notices.add(Notice.info("Running: ", "args", Redaction.arguments(arguments)));
       return new Parsed.Serve(config, notices);
     } catch (ConfigException e) {
       return new Parsed.Refused(log, notices, e.notice());
     } catch (InvalidPathException e) {
       return new Parsed.Refused(log, notices, new ConfigException("invalid path " + GoSyntax.quote(e.getInput()) + ": " + e.getReason()).notice());
+    }
+  }
+
+  /** A member that already has its data in the default directory goes on there. */
+  private static void refuseMisspeltDataDir(FlagValues values, Path defaultDirectory) throws ConfigException {
+    if (!values.misspeltDataDir().isEmpty() && !values.isGiven("data-dir") && Files.notExists(defaultDirectory.resolve("member"))) {
+      throw new ConfigException(
+          "%s is not a setting, so this member would start empty in the default directory %s. Write data-dir in a configuration file, at its top level, or ETCD_DATA_DIR as a variable"
+              .formatted(values.misspeltDataDir(), GoSyntax.quote(defaultDirectory.toString())));
     }
   }
 

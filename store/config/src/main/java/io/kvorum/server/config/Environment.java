@@ -74,6 +74,9 @@ final class Environment {
         values.legacy().setIfAbsent(name, variable.getValue());
       } else {
         notices.add(unrecognized(variable.getKey()));
+        if (!variable.getValue().isEmpty()) {
+          values.unknown(name, variable.getKey());
+        }
       }
     }
   }

@@ -32,6 +32,7 @@ final class FlagValues {
 
   private final LegacyFlags legacy = new LegacyFlags();
   private final boolean ofFile;
+  private String misspeltDataDir = "";
 
   FlagValues(FlagTable table) {
     this(table, false);
@@ -222,5 +223,22 @@ final class FlagValues {
       }
     }
     return FeatureGates.resolve(given);
+  }
+
+  /**
+   * Notes an unknown key or variable.
+   *
+   * @param name the flag's name that it would have
+   * @param shown how a message may show it
+   */
+  void unknown(String name, String shown) {
+    if (Spelling.nearest(name, table.currentNames()).filter("data-dir"::equals).isPresent()) {
+      misspeltDataDir = shown;
+    }
+  }
+
+  /** Returns the unknown key or variable that was probably meant to name the data directory, or the empty string. */
+  String misspeltDataDir() {
+    return misspeltDataDir;
   }
 }

@@ -190,6 +190,7 @@ class ConfigKeysTest {
         parse(
             """
             data_dir: secret
+            data-dir: d
             discovery-fallback: proxy
             Client-Transport-Security:
               trusted_ca_file: secret

@@ -2,9 +2,13 @@ package io.kvorum.server.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -77,13 +81,41 @@ class IgnoredOptionsTest {
     assertThat(flag.err())
         .startsWith("flag provided but not defined: -" + typed + "\nDid you mean --" + meant + "?")
         .hasLineCount(5);
-    assertThat(warnings(parse(typed + ": hidden", Map.of(), "--config-file=f")))
+    assertThat(warnings(parse(typed + ": hidden\ndata-dir: d", Map.of(), "--config-file=f")))
         .contains("did you mean " + meant + "?");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "data_dir: d",
+        "datadir: d",
+        "dataDir: d",
+        "data-dri: d",
+        "peer-transport-security: {data-dir: d}"
+      })
+  void aMisspeltDataDirectoryStartsNoEmptyMember(String yaml) {
+    assertThat(parse(yaml, Map.of(), "--config-file=f"))
+        .isInstanceOfSatisfying(
+            Parsed.Refused.class,
+            refused -> assertThat(refused.reason()).contains("would start empty"));
+  }
+
+  @Test
+  void aMisspeltDataDirectoryIsIgnoredIfTheDefaultOneHasData(@TempDir Path folder)
+      throws IOException {
+    Map<String, String> misspelt = Map.of("ETCD_DATADIR", "d");
+    // The default directory is NAME.etcd.
+    String name = "--name=" + folder.resolve("m");
+    assertThat(((Parsed.Refused) parse("", misspelt, name)).reason())
+        .startsWith("ETCD_DATADIR is not a setting");
+    Files.createDirectories(folder.resolve("m.etcd/member"));
+    assertThat(parse("", misspelt, name)).isInstanceOf(Parsed.Serve.class);
   }
 
   @Test
   void variablesAndKeysInSectionsGetSuggestionsToo() {
-    assertThat(warnings(parse("", Map.of("ETCD_DATADIR", "d"))))
+    assertThat(warnings(parse("", Map.of("ETCD_DATADIR", "d"), "--data-dir=d")))
         .contains("did you mean ETCD_DATA_DIR?");
     assertThat(warnings(parse("", Map.of("ETCD_SERVICE_HOST", "h")))).doesNotContain("did you");
     String file =
