@@ -104,7 +104,7 @@ class StorageSharesTest {
     List<Runnable> walks = new ArrayList<>();
     background = walks::add;
     shares = sharesBefore(log);
-    IntStream.range(0, 3_300).forEach(_ -> put("buggy/x/state", 1).get());
+    IntStream.range(0, 4_700).forEach(_ -> put("buggy/x/state", 1).get());
     assertThat(walks).hasSize(1);
     walks.removeFirst().run();
     IntStream.range(0, 100).forEach(_ -> put("other", 1).get());

@@ -8,7 +8,7 @@ import java.util.Arrays;
  */
 final class History {
   /** Revisions are kept in chunks, so that neither a put nor a compaction needs the heap for a copy of millions of them. */
-  private static final int CHUNK_REVISIONS = 1_024;
+  private static final int CHUNK_REVISIONS = 256;
 
   private static final int FIRST_CAPACITY = 16;
 
@@ -25,22 +25,22 @@ final class History {
   private final int capacity;
   private final long totalLength;
 
-  private History(long[][] chunks, int start, int size, long totalLength) {
+  private History(long[][] chunks, int capacity, int start, int size, long totalLength) {
     this.chunks = chunks;
     this.start = start;
     this.size = size;
-    this.capacity = chunks.length * (chunks[0].length / 2);
+    this.capacity = capacity;
     this.totalLength = totalLength;
   }
 
   static History empty() {
-    return new History(new long[][] {new long[words(0)]}, 0, 0, 0);
+    return new History(new long[][] {new long[2 * FIRST_CAPACITY]}, FIRST_CAPACITY, 0, 0, 0);
   }
 
-  /** Returns the length of an only chunk with room for one more revision. It depends on nothing else, so a rebuilt history is no larger than a running one. */
-  private static int words(int revisions) {
+  /** Returns the capacity of an only chunk with room for one more revision. It depends on nothing else, so a rebuilt history is no larger than a running one. */
+  private static int capacityFor(int revisions) {
     int step = Math.max(FIRST_CAPACITY, Integer.highestOneBit(revisions) / 2);
-    return 2 * (revisions / step + 1) * step;
+    return (revisions / step + 1) * step;
   }
 
   /** Reads all that is left of a cursor. */
@@ -59,24 +59,25 @@ final class History {
   History append(long main, int sub, boolean tombstone, int length) {
     int end = start + size;
     // A put leaves room for a tombstone, because no quota refuses a delete.
-    long[][] next = withPosition(tombstone ? end : end + 1);
-    long[] chunk = next[end / CHUNK_REVISIONS];
+    if ((tombstone ? end : end + 1) >= capacity) {
+      return grown().append(main, sub, tombstone, length);
+    }
+    long[] chunk = chunks[end / CHUNK_REVISIONS];
     int at = 2 * (end % CHUNK_REVISIONS);
     chunk[at] = main;
     chunk[at + 1] = ((long) sub << 1 | (tombstone ? 1 : 0)) << Integer.SIZE | length;
-    return new History(next, start, size + 1, totalLength + length);
+    return new History(chunks, capacity, start, size + 1, totalLength + length);
   }
 
-  private long[][] withPosition(int position) {
-    if (position < capacity) {
-      return chunks;
-    }
+  private History grown() {
     if (capacity < CHUNK_REVISIONS) {
-      return new long[][] {Arrays.copyOf(chunks[0], words(capacity))};
+      int larger = capacityFor(capacity);
+      return new History(new long[][] {Arrays.copyOf(chunks[0], 2 * larger)}, larger, start, size, totalLength);
     }
-    long[][] more = Arrays.copyOf(chunks, chunks.length + 1);
-    more[chunks.length] = new long[2 * CHUNK_REVISIONS];
-    return more;
+    int used = capacity / CHUNK_REVISIONS;
+    long[][] more = used < chunks.length ? chunks : Arrays.copyOf(chunks, 2 * used);
+    more[used] = new long[2 * CHUNK_REVISIONS];
+    return new History(more, capacity + CHUNK_REVISIONS, start, size, totalLength);
   }
 
   private long word(int i, int which) {
@@ -103,14 +104,15 @@ final class History {
     int left = size - dropped;
     if (left >= CHUNK_REVISIONS) {
       int first = start + dropped;
-      return new History(Arrays.copyOfRange(chunks, first / CHUNK_REVISIONS, chunks.length), first % CHUNK_REVISIONS, left, leftLength);
+      long[][] kept = Arrays.copyOfRange(chunks, first / CHUNK_REVISIONS, capacity / CHUNK_REVISIONS);
+      return new History(kept, kept.length * CHUNK_REVISIONS, first % CHUNK_REVISIONS, left, leftLength);
     }
-    long[] chunk = new long[words(left)];
+    long[] chunk = new long[2 * capacityFor(left)];
     for (int i = 0; i < left; i++) {
       chunk[2 * i] = word(dropped + i, 0);
       chunk[2 * i + 1] = word(dropped + i, 1);
     }
-    return new History(new long[][] {chunk}, 0, left, leftLength);
+    return new History(new long[][] {chunk}, capacityFor(left), 0, left, leftLength);
   }
 
   int size() {
