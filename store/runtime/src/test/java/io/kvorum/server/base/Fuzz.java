@@ -135,8 +135,8 @@ public final class Fuzz {
     }
 
     private boolean isRefused(byte[] input) {
-      // Jazzer instruments a class in the thread that loads it, which allocates only once.
-      return isRefused(input, JazzerRun.isRequested());
+      // Loading and instrumenting classes also counts as allocation, but happens only once.
+      return isRefused(input, true);
     }
 
     private boolean isRefused(byte[] input, boolean mayMeasureAgain) {
