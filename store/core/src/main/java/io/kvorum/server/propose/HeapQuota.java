@@ -30,6 +30,12 @@ public final class HeapQuota extends ForwardingProposals {
   /** A bcrypt hash has 80 characters in a request, but a client may send any string. */
   private static final int PASSWORD_HASH_CHARS_MAX = 128;
 
+  /** The rest of the heap has room for a key of this size, even beside a full index. */
+  private static final long ORDINARY_KEY_BYTES = 2 << 20;
+
+  /** Every later write to its leaf copies a key again, so it must be a small part of the heap. */
+  private static final int KEY_COPIES = 32;
+
   private static final String ROOT = "root";
 
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -73,14 +79,20 @@ public final class HeapQuota extends ForwardingProposals {
   @Override
   public <T> void propose(LogRequest.Builder request, Completion<T> completion) {
     long usedBytes = usedBytes(storeBytes.getAsLong(), leases.getAsInt());
-    if (usedBytes < limitBytes || (PutCost.of(request) == 0 && !addsToAuth(request))) {
+    long cost = PutCost.of(request);
+    long neededBytes = cost <= ORDINARY_KEY_BYTES ? 0 : bytesForKeys(request);
+    if (usedBytes + neededBytes < limitBytes || (cost == 0 && !addsToAuth(request))) {
       log.propose(request, completion);
       return;
     }
     String reason =
         "the key index, leases, users and roles take "
             + MemoryShares.mebibytes(usedBytes)
-            + " of heap, and this member allows "
+            + " of heap, "
+            + (neededBytes == 0
+                ? ""
+                : "the key needs " + MemoryShares.mebibytes(neededBytes) + ", ")
+            + "and this member allows "
             + MemoryShares.mebibytes(limitBytes)
             + "; delete keys and compact, revoke leases, delete users or roles,"
             + " or raise the heap size of all members";
@@ -89,6 +101,12 @@ public final class HeapQuota extends ForwardingProposals {
         Status.RESOURCE_EXHAUSTED
             .withDescription("kvorum: memory quota exceeded: " + reason)
             .asRuntimeException());
+  }
+
+  private static long bytesForKeys(LogRequest.Builder request) {
+    long longest =
+        PutCost.puts(request).stream().mapToLong(put -> put.getKey().size()).max().orElse(0);
+    return longest <= ORDINARY_KEY_BYTES ? 0 : KEY_COPIES * longest;
   }
 
   /** Passwords can always be changed, and authentication can always be set up for root. */

@@ -126,6 +126,10 @@ class ExactLimitsIT {
     assertThatThrownBy(() -> member.kv().put(put(key("v", 2), valueBytes + 1)))
         .hasMessage(REQUEST_TOO_LARGE);
 
+    if (limit > DEFAULT_REQUEST_BYTES) {
+      assertExhausted("the key needs", () -> member.kv().put(put(zeros(valueBytes), 0)));
+    }
+
     int messageMax = limit + 512 * KIB;
     int longest = lengthFor(messageMax, messageMax - 8, n -> get(zeros(n)).getSerializedSize());
     assertThat(member.kv().range(get(zeros(longest - 1))).getCount()).isZero();
