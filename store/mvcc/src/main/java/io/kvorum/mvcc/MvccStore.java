@@ -196,6 +196,11 @@ public interface MvccStore extends AutoCloseable {
   /** As {@link #install(Path)}. {@code beforePublish} receives the snapshot's checkpoint before readers see the new state. It must not ask for a view. */
   void install(Path receivedDirectory, Consumer<Checkpoint> beforePublish) throws IOException;
 
+  /** Whether an install has let go of the index to make room for the snapshot's. Until it ends, {@link #view} waits, so an event loop must not call that. */
+  default boolean isReplacingIndex() {
+    return false;
+  }
+
   @Override
   void close();
 

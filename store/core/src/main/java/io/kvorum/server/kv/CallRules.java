@@ -6,12 +6,14 @@ import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.Status;
 import io.kvorum.client.Headers;
 import io.kvorum.client.EtcdError;
 import io.kvorum.raft.RaftStatus;
 import io.kvorum.server.metrics.MetricSource;
 import io.kvorum.server.metrics.MetricsText;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -19,6 +21,7 @@ import java.util.function.Supplier;
  *
  * <ol>
  *   <li>a member that is not a voter answers only Status, serializable Range (which the KV service tells apart) and the Snapshot stream;
+ *   <li>while a snapshot replaces the key index, the calls that need it are refused, because they would block their event loop;
  *   <li>a {@code client-api-version} that is not UTF-8 is refused;
  *   <li>with {@code hasleader: true} a call is refused when this member knows no leader, and a stream is ended when it has known none for three election timeouts.
  *       A stream that begins during a fail-over is taken.
@@ -34,12 +37,20 @@ public final class CallRules implements ServerInterceptor, MetricSource {
   /** The administrative services are ours, and must reach every member. */
   private static final Set<String> ADMINISTRATION = Set.of("kvorum.v1.Admin", "kvorum.v1.Backup", "kvorum.v1.Load");
 
+  /** Services and methods that use the key index on the thread of their call. */
+  private static final Set<String> NEED_KEYS = Set.of("etcdserverpb.KV", "etcdserverpb.Lease/LeaseRevoke", "kvorum.v1.Leases", "kvorum.v1.Quotas", "kvorum.v1.Usage");
+
+  private static final Status INSTALLING =
+      Status.UNAVAILABLE.withDescription("kvorum: this member is installing a snapshot, and serves no keys until that ends; try again, or use another member");
+
   private final Supplier<RaftStatus> raft;
+  private final BooleanSupplier replacingIndex;
   private final LeaderlessStreams streams;
   private final ApiVersions versions = new ApiVersions();
 
-  public CallRules(Supplier<RaftStatus> raft, LeaderlessStreams streams) {
+  public CallRules(Supplier<RaftStatus> raft, BooleanSupplier replacingIndex, LeaderlessStreams streams) {
     this.raft = raft;
+    this.replacingIndex = replacingIndex;
     this.streams = streams;
   }
 
@@ -49,6 +60,10 @@ public final class CallRules implements ServerInterceptor, MetricSource {
     String method = call.getMethodDescriptor().getFullMethodName();
     if (!status.membership().isVoter(status.id()) && !FOR_LEARNERS.contains(method) && !ADMINISTRATION.contains(call.getMethodDescriptor().getServiceName())) {
       return refuse(call, refusalOfNonVoter(status));
+    }
+    if (replacingIndex.getAsBoolean() && (NEED_KEYS.contains(method) || NEED_KEYS.contains(call.getMethodDescriptor().getServiceName()))) {
+      call.close(INSTALLING, new Metadata());
+      return new ServerCall.Listener<>() {};
     }
     ApiVersions.Counts counts = versions.of(headers.get(CLIENT_API_VERSION));
     if (counts == null) {

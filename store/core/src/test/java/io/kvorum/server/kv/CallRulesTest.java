@@ -4,6 +4,7 @@ import static io.kvorum.server.apply.Requests.range;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.grpc.InternalMetadata;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -58,6 +59,16 @@ class CallRulesTest {
   @AfterEach
   void stop() {
     member.close();
+  }
+
+  @Test
+  void whileASnapshotReplacesTheIndexOnlyTheCallsThatNeedKeysAreRefused() {
+    RangeRequest get = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).setSerializable(true).build();
+    member.replacingIndex = true;
+    assertThatThrownBy(() -> member.kv().range(get)).hasMessageStartingWith("UNAVAILABLE: kvorum: this member is installing a snapshot");
+    assertThat(MaintenanceGrpc.newBlockingStub(member.kv().getChannel()).status(StatusRequest.getDefaultInstance())).isNotNull();
+    member.replacingIndex = false;
+    assertThat(member.kv().range(get).getCount()).isZero();
   }
 
   /** Answers each watch request, and notes how its stream ends. */
@@ -210,7 +221,7 @@ class CallRulesTest {
             return KVGrpc.getRangeMethod();
           }
         };
-    new CallRules(() -> member.status, member.streams).interceptCall(call, headers, (started, metadata) -> new ServerCall.Listener<>() {});
+    new CallRules(() -> member.status, () -> false, member.streams).interceptCall(call, headers, (started, metadata) -> new ServerCall.Listener<>() {});
     return closed.get();
   }
 

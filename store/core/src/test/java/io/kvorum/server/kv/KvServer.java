@@ -44,6 +44,7 @@ final class KvServer implements AutoCloseable {
   final MvccStore store;
   final AtomicLong indexReads = new AtomicLong();
   volatile RaftStatus status = status(Role.LEADER, MEMBER, List.of(MEMBER), List.of());
+  volatile boolean replacingIndex;
   final LeaderlessStreams streams = new LeaderlessStreams(() -> status);
   final RevisionWaits waits;
   final ServerServiceDefinition service;
@@ -65,7 +66,7 @@ final class KvServer implements AutoCloseable {
           }
         };
     Kernel kernel = new Kernel(CLUSTER, MEMBER, store, () -> status, log, reads, LIMITS);
-    CallRules rules = new CallRules(() -> status, streams);
+    CallRules rules = new CallRules(() -> status, () -> replacingIndex, streams);
     this.service = new KvService(kernel, Access.of(new AuthState()), waits, timer, new DiskReaders(diskReaders), new ApplyMeter(Duration.ofDays(1)), () -> false, ResponseBudget.ofProcess()).bind();
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))

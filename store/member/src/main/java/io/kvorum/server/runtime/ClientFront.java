@@ -60,7 +60,7 @@ final class ClientFront {
     LeaderlessStreams streams =
         new LeaderlessStreams(node::status)
             .start(member.threads().duties(), kernel.limits().electionMillis());
-    callRules = new CallRules(node::status, streams);
+    callRules = new CallRules(node::status, kernel.store()::isReplacingIndex, streams);
     memberHealth =
         new MemberHealth(
             kernel,

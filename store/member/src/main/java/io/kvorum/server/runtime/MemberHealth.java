@@ -85,6 +85,10 @@ final class MemberHealth implements HealthSource {
 
   @Override
   public String serializableRead() {
+    if (kernel.store().isReplacingIndex()) {
+      // A liveness probe must not restart the member for this. The checks of stalls and of progress judge an install.
+      return null;
+    }
     try (ReadView view = kernel.store().view()) {
       view.get(ANY_KEY);
       return null;

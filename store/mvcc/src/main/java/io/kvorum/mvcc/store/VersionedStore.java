@@ -710,6 +710,13 @@ public final class VersionedStore implements MvccStore {
     }
   }
 
+  @Override
+  public boolean isReplacingIndex() {
+    StoreView view = published;
+    // An ordinary view is released only after its successor has been published.
+    return view != null && view.isReleased() && view == published;
+  }
+
   /** Lets go of the index, because the heap may not hold two. New readers wait in {@link #pin} for the next one. */
   private void withdraw() {
     StoreView former = published;

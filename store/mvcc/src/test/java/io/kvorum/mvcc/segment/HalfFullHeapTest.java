@@ -95,7 +95,13 @@ class HalfFullHeapTest {
           Transfers.complete(snapshot, store.receive(snapshot.entries()), received);
         }
         CompletableFuture<Long> readMeanwhile = new CompletableFuture<>();
-        store.install(received, _ -> readMeanwhile.completeAsync(() -> count(store)));
+        store.install(
+            received,
+            _ -> {
+              assertThat(store.isReplacingIndex()).isTrue();
+              readMeanwhile.completeAsync(() -> count(store));
+            });
+        assertThat(store.isReplacingIndex()).isFalse();
         assertThat(readMeanwhile.get()).isEqualTo(keys);
         attachLeasedKeys(store);
         return keys;
