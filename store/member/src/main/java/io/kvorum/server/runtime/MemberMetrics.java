@@ -87,14 +87,14 @@ final class MemberMetrics implements MetricSource {
     DataSize size = DataSize.of(kernel.store());
     long views = kernel.store().openViews();
     boolean spaceLow = !kernel.store().canAllocate() || kernel.store().diskSpace().headroomBytes() < 0;
-    long keys;
-    try (ReadView view = kernel.store().view()) {
-      keys = view.range(new RangeQuery(FIRST_KEY, TO_THE_END, 0, 0, true)).count();
+    if (!kernel.store().isReplacingIndex()) {
+      try (ReadView view = kernel.store().view()) {
+        out.gauge("etcd_debugging_mvcc_keys_total", "Total number of keys.", view.range(new RangeQuery(FIRST_KEY, TO_THE_END, 0, 0, true)).count());
+      }
     }
     out.gauge("etcd_mvcc_db_total_size_in_bytes", "Total size of the underlying database physically allocated in bytes.", size.bytes())
         .gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "Total size of the underlying database logically in use in bytes.", size.inUseBytes())
         .gauge("etcd_mvcc_db_open_read_transactions", "The number of currently open read transactions", views)
-        .gauge("etcd_debugging_mvcc_keys_total", "Total number of keys.", keys)
         .gauge("etcd_debugging_mvcc_current_revision", "The current revision of store.", kernel.store().revision())
         .gauge("etcd_debugging_mvcc_compact_revision", "The revision of the last compaction in store.", kernel.store().compactRevision())
         .gauge("kvorum_space_low", "1 while free disk space is below the reserve on this member, else 0.", spaceLow ? 1 : 0);

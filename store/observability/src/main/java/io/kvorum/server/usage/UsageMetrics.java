@@ -37,6 +37,9 @@ public final class UsageMetrics implements MetricSource {
       prefixes.add(quota.getPrefix());
       collectLimits(out, quota);
     }
+    if (store.isReplacingIndex()) {
+      return;
+    }
     KeySizes sizes;
     try (ReadView view = store.view()) {
       sizes = view.sizes();
