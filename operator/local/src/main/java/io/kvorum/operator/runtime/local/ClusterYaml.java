@@ -26,6 +26,7 @@ import java.util.stream.StreamSupport;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.events.NodeEvent;
 import org.yaml.snakeyaml.nodes.MappingNode;
 import org.yaml.snakeyaml.nodes.Node;
 import org.yaml.snakeyaml.nodes.NodeTuple;
@@ -61,6 +62,7 @@ final class ClusterYaml {
     List<Node> documents = new ArrayList<>();
     try {
       if (StreamSupport.stream(new Yaml().parse(new StringReader(text)).spliterator(), false)
+          .filter(NodeEvent.class::isInstance)
           .skip(VALUES_MAX)
           .findAny()
           .isPresent()) {

@@ -101,6 +101,10 @@ class ClusterYamlTest {
         Arguments.of("", "1: the file is empty"),
         Arguments.of(GOOD + "#".repeat(1 << 20), " larger than the limit of 1 MiB"),
         Arguments.of("a: [" + "0,".repeat(400_000) + "]", "1: the file has more than the limit"),
+        // The list itself is one value, so the first two files are within the limit.
+        Arguments.of("[" + "0,".repeat(19_998) + "]", "1: expected the fields of a KvorumCluster"),
+        Arguments.of("[" + "0,".repeat(19_999) + "]", "1: expected the fields of a KvorumCluster"),
+        Arguments.of("[" + "0,".repeat(20_000) + "]", "1: the file has more than the limit"),
         Arguments.of(doublingAliases(), "1: the file has more than the limit of 20000"),
         Arguments.of("# nothing\n", "1: the file is empty"),
         Arguments.of("- a\n", "1: expected the fields of a KvorumCluster"),
