@@ -36,6 +36,10 @@ final class RepeatedScans {
   static final int OVERLAP_MAX = 1_024;
   static final int PASSES_MAX = 4;
   static final long EXTRA_KEYS_MAX = 10_000_000;
+
+  /** Reading a key's record takes many times as long as passing the key in the index. */
+  static final long EXTRA_RECORDS_MAX = 500_000;
+
   static final long EXTRA_KEYS_WITH_SHARES = 100_000;
 
   /** Comparing so many bytes of values takes about as long as visiting one key. */
@@ -45,12 +49,23 @@ final class RepeatedScans {
   private static final Comparator<ByteString> KEY_ORDER =
       ByteString.unsignedLexicographicalComparator();
 
+  /** What a scan looks at for each key. */
+  private enum Depth {
+    INDEX,
+    RECORD,
+    VALUE
+  }
+
   /**
    * One pass over a range.
    *
    * @param liveKeysMax the number of live keys after which it stops
    */
-  private record Scan(KeySpan span, long liveKeysMax, boolean comparesValues) {}
+  private record Scan(KeySpan span, long liveKeysMax, Depth depth) {
+    boolean comparesValues() {
+      return depth == Depth.VALUE;
+    }
+  }
 
   private final List<Scan> scans = new ArrayList<>();
   private List<ByteString> putKeys = new ArrayList<>();
@@ -64,7 +79,7 @@ final class RepeatedScans {
   private void add(TxnRequest txn) {
     for (Compare compare : txn.getCompareList()) {
       boolean values = compare.getTarget() == Compare.CompareTarget.VALUE;
-      add(compare.getKey(), compare.getRangeEnd(), ALL_KEYS, values);
+      add(compare.getKey(), compare.getRangeEnd(), ALL_KEYS, values ? Depth.VALUE : Depth.RECORD);
     }
     txn.getSuccessList().forEach(this::add);
     txn.getFailureList().forEach(this::add);
@@ -76,7 +91,7 @@ final class RepeatedScans {
       case REQUEST_RANGE -> add(op.getRequestRange());
       case REQUEST_DELETE_RANGE -> {
         DeleteRangeRequest delete = op.getRequestDeleteRange();
-        add(delete.getKey(), delete.getRangeEnd(), ALL_KEYS, false);
+        add(delete.getKey(), delete.getRangeEnd(), ALL_KEYS, Depth.INDEX);
         deletes = true;
       }
       case REQUEST_PUT -> {
@@ -93,16 +108,21 @@ final class RepeatedScans {
     if (range.getCountOnly() && present) {
       return;
     }
-    boolean stops = present && range.getLimit() > 0 && !Selection.visitsAllKeys(range);
-    boolean values = range.getSortTarget() == RangeRequest.SortTarget.VALUE;
-    add(range.getKey(), range.getRangeEnd(), stops ? range.getLimit() : ALL_KEYS, values);
+    boolean page = range.getLimit() > 0 && !Selection.visitsAllKeys(range);
+    Depth depth =
+        range.getSortTarget() == RangeRequest.SortTarget.VALUE ? Depth.VALUE : Depth.RECORD;
+    add(
+        range.getKey(),
+        range.getRangeEnd(),
+        page && present ? range.getLimit() : ALL_KEYS,
+        page || range.getCountOnly() ? Depth.INDEX : depth);
   }
 
-  private void add(ByteString key, ByteString end, long liveKeysMax, boolean comparesValues) {
-    if (!end.isEmpty() || comparesValues) {
+  private void add(ByteString key, ByteString end, long liveKeysMax, Depth depth) {
+    if (!end.isEmpty() || depth == Depth.VALUE) {
       KeySpan span = KeySpan.ofRequest(key.toByteArray(), end.toByteArray());
       if (!span.isEmpty()) {
-        scans.add(new Scan(span, liveKeysMax, comparesValues));
+        scans.add(new Scan(span, liveKeysMax, depth));
       }
     }
   }
@@ -123,22 +143,31 @@ final class RepeatedScans {
       return refusal(
           "kvorum: transaction scans too much: more than "
               + OVERLAP_MAX
-              + " of its ranges and comparisons of values cover the same key");
+              + " of its ranges cover the same key");
     }
     // Both branches may put the same key.
     putKeys = putKeys.stream().distinct().sorted(KEY_ORDER).toList();
     long onePass = 0;
     for (KeySpan span : union(scans)) {
-      onePass += keys(view, new Scan(span, ALL_KEYS, false));
+      onePass += keys(view, new Scan(span, ALL_KEYS, Depth.INDEX));
     }
     for (KeySpan span : union(scans.stream().filter(Scan::comparesValues).toList())) {
       onePass += values(view, span);
     }
-    long limit = PASSES_MAX * onePass + (shares ? EXTRA_KEYS_WITH_SHARES : EXTRA_KEYS_MAX);
     long visited = 0;
+    long read = 0;
     for (Scan scan : scans) {
-      visited += keys(view, scan) + (scan.comparesValues() ? values(view, scan.span()) : 0);
+      long cost = keys(view, scan) + (scan.comparesValues() ? values(view, scan.span()) : 0);
+      visited += cost;
+      read += scan.depth() == Depth.INDEX ? 0 : cost;
     }
+    long allowed = PASSES_MAX * onePass;
+    Status all =
+        within(visited, allowed + (shares ? EXTRA_KEYS_WITH_SHARES : EXTRA_KEYS_MAX), user, shares);
+    return all.isOk() ? within(read, allowed + EXTRA_RECORDS_MAX, user, shares) : all;
+  }
+
+  private static Status within(long visited, long limit, String user, boolean shares) {
     if (visited <= limit) {
       return Status.OK;
     }

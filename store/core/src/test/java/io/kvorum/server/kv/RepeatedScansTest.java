@@ -176,6 +176,28 @@ class RepeatedScansTest {
   }
 
   @Test
+  void withoutSharesScansThatReadEachRecordHaveALowerLimit() {
+    int passes = RepeatedScans.PASSES_MAX + 500;
+    var compare = Compare.newBuilder().setKey(bytes("k")).setRangeEnd(bytes("l"));
+    try (ReadView view = store.view()) {
+      for (RequestOp.Builder scan :
+          List.of(
+              op(range("k", "l").setLimit(1).setSortOrder(RangeRequest.SortOrder.DESCEND)),
+              op(range("k", "l").setLimit(1).setMinModRevision(1)),
+              op(range("k", "l").setKeysOnly(true)),
+              op(then().addCompare(compare)))) {
+        assertThat(new RepeatedScans(times(passes, scan).build()).check(view, "", false))
+            .isEqualTo(Status.OK);
+        assertThat(
+                new RepeatedScans(times(passes + 1, scan).build())
+                    .check(view, "", false)
+                    .getDescription())
+            .contains("transaction scans too much", "at most 504000 keys", "have 505000");
+      }
+    }
+  }
+
+  @Test
   void manyNestedGetsAreTooManyForTheRaftThread() {
     TxnRequest.Builder gets = times(40, op(range("k")));
     assertThat(TxnKind.isSmall(gets.build())).isTrue();
