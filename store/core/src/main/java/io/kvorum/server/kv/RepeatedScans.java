@@ -45,6 +45,10 @@ final class RepeatedScans {
   /** Comparing so many bytes of values takes about as long as visiting one key. */
   static final int VALUE_BYTES_PER_KEY = 1_024;
 
+  private static final String TOO_MANY_KEYS =
+      "may scan at most %s keys in this transaction, but its overlapping ranges have %s, including"
+          + " deleted keys that are not compacted yet";
+
   private static final long ALL_KEYS = Long.MAX_VALUE;
   private static final Comparator<ByteString> KEY_ORDER =
       ByteString.unsignedLexicographicalComparator();
@@ -139,12 +143,6 @@ final class RepeatedScans {
    * @param shares whether clients are held to their shares, which allows less
    */
   Status check(ReadView view, String user, boolean shares) {
-    if (overlapsTooOften()) {
-      return refusal(
-          "kvorum: transaction scans too much: more than "
-              + OVERLAP_MAX
-              + " of its ranges cover the same key");
-    }
     // Both branches may put the same key.
     putKeys = putKeys.stream().distinct().sorted(KEY_ORDER).toList();
     long onePass = 0;
@@ -161,29 +159,24 @@ final class RepeatedScans {
       visited += cost;
       read += scan.depth() == Depth.INDEX ? 0 : cost;
     }
-    long allowed = PASSES_MAX * onePass;
-    Status all =
-        within(visited, allowed + (shares ? EXTRA_KEYS_WITH_SHARES : EXTRA_KEYS_MAX), user, shares);
-    return all.isOk() ? within(read, allowed + EXTRA_RECORDS_MAX, user, shares) : all;
-  }
-
-  private static Status within(long visited, long limit, String user, boolean shares) {
-    if (visited <= limit) {
+    long visitedMax = PASSES_MAX * onePass + (shares ? EXTRA_KEYS_WITH_SHARES : EXTRA_KEYS_MAX);
+    long readMax = PASSES_MAX * onePass + EXTRA_RECORDS_MAX;
+    String rule;
+    if (visited > visitedMax) {
+      rule = TOO_MANY_KEYS.formatted(visitedMax, visited);
+    } else if (read > readMax) {
+      rule = TOO_MANY_KEYS.formatted(readMax, read);
+    } else if (overlapsTooOften()) {
+      rule = "may not cover the same key with more than " + OVERLAP_MAX + " of its ranges";
+    } else {
       return Status.OK;
     }
-    return refusal(
-        (shares ? "kvorum: share exceeded: " : "kvorum: transaction scans too much: ")
-            + (user.isEmpty() ? "a client" : Client.ofUser(user).describe())
-            + " may scan at most "
-            + limit
-            + " keys in this transaction, but its overlapping ranges have "
-            + visited
-            + ", including deleted keys that are not compacted yet");
-  }
-
-  private static Status refusal(String reason) {
     return Status.RESOURCE_EXHAUSTED.withDescription(
-        reason + "; use fewer ranges, or several transactions");
+        "kvorum: %s: %s %s; use fewer ranges, or several transactions"
+            .formatted(
+                shares ? "share exceeded" : "transaction scans too much",
+                user.isEmpty() ? "a client" : Client.ofUser(user).describe(),
+                rule));
   }
 
   private boolean overlapsTooOften() {
