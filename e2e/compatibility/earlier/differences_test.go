@@ -16,6 +16,14 @@ func differences() []difference {
 	const kubernetes = "UndoKubernetesTest.java"
 	return []difference{
 		{
+			scope:     scope{"0.7.0 0.8.0", toolsTests},
+			checklist: "`--latest` now fails if a newer backup may be unreadable or missing",
+			tests:     []string{"BackupCommandsTest.a_full_backup_and_its_deltas_restore_to_every_revision_and_to_a_time"},
+			edits: []edit{{"BackupCommandsTest.java",
+				`"--latest", "--checksums-only"), world.run(0, "restore", "--latest",`,
+				`"--id=second", "--checksums-only"), world.run(0, "restore", "--id=second",`}},
+		},
+		{
 			scope:     scope{"0.7.0", serverTests},
 			checklist: "`kvorum del --dry-run` succeeds with a warning",
 			tests:     []string{"UndoCommandTest.permissionForThePrefixSufficesAndTheSourceGetsNoCredentials"},
