@@ -86,7 +86,19 @@ final class Announcer {
                     clientUrls,
                     announcedLevel(),
                     HistoryId.forNewHistory(new SecureRandom())))
-        .thenCompose(announced -> setVersionIfAlone());
+        .thenCompose(announced -> awaitOwnMembership())
+        .thenCompose(listed -> setVersionIfAlone());
+  }
+
+  /**
+   * A new member can apply its addition and its announcement in one round. Until that round is
+   * over, Raft's status lacks the member, and clients would be told that it has stopped.
+   */
+  private CompletableFuture<Void> awaitOwnMembership() {
+    if (consensus.status().membership().contains(member.kernel().memberId())) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return member.node().atPosition(position -> position).handle((position, busy) -> null);
   }
 
   private int announcedLevel() {
