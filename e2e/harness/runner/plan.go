@@ -126,9 +126,9 @@ func newPlan(s settings) plan {
 			{name: "object-storage", run: "tools/backup/check.sh " + prebuilt, needs: []string{"package", "s3-server", "storage-emulators"}, requires: []requirement{curl, python}, cores: 0.5},
 		}, step{name: "object-storage-tls", run: "TLS=1 tools/backup/check.sh " + prebuilt, needs: []string{"package", "s3-server", "storage-emulators"}, cores: 0.5})},
 		{"upgrade", reliability, "data of earlier releases opens; members roll forward and back under load", []step{
-			upgrade(lastRelease), upgrade(seventhRelease), upgrade(sixthRelease), upgrade(fifthRelease), upgrade(fourthRelease), upgrade(thirdRelease), upgrade(secondRelease),
+			upgrade(lastRelease), upgrade(seventhRelease), upgrade(sixthRelease), upgrade(fifthRelease), upgrade(fourthRelease), upgrade(thirdRelease),
 		}},
-		{"early-upgrades", extended, "the same for the first release", []step{upgrade(firstRelease)}},
+		{"early-upgrades", extended, "the same for the first two releases", []step{upgrade(secondRelease), upgrade(firstRelease)}},
 		{"space", reliability, "full volumes lose nothing, and are freed as the manual says; leases survive paused members; causes of slowness are named", []step{
 			{name: "space", run: goTest + `./reliability/space -server "$SERVER" -old "$(reliability/roll/build.sh ` + lastRelease + `)"`,
 				needs: append([]string{"build-" + lastRelease}, builtWithGo...), requires: []requirement{root, loopDevice, program("mkfs.btrfs", "btrfs-progs")}, cores: 1, jvm: quick},
