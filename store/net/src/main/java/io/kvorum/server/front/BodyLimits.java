@@ -82,14 +82,11 @@ final class BodyLimits extends ChannelDuplexHandler {
     }
   }
 
+  /** etcd's error gets the sizes of the body, because that of the message is not known yet. */
   private Status refusal() {
-    return bodyBytes > bodyBytesMax ? tooLarge(bodyBytes, bodyBytesMax) : budget.refusal();
-  }
-
-  /** etcd's error, with the sizes of the body, because that of the message is not known yet. */
-  static Status tooLarge(long bytes, int bytesMax) {
-    return Status.RESOURCE_EXHAUSTED.withDescription(
-        "grpc: received message larger than max (" + bytes + " vs. " + bytesMax + ")");
+    return bodyBytes > bodyBytesMax
+        ? RejectionMarkers.tooLarge(bodyBytes, bodyBytesMax)
+        : budget.refusal();
   }
 
   private boolean admits(Object message) {
@@ -157,8 +154,7 @@ final class BodyLimits extends ChannelDuplexHandler {
     Runnable send =
         () -> {
           context.writeAndFlush(response, refused);
-          // A retry cannot help here, so a client that sends all before it reads must get this
-          // error.
+          // A client that sends its whole oversized body before it reads must still get the error.
           if (bodyBytes <= bodyBytesMax) {
             context.executor().schedule(() -> context.close(), CLOSE_SECONDS, TimeUnit.SECONDS);
           }

@@ -243,7 +243,7 @@ final class Http2Requests extends Http2FrameListenerDecorator {
    */
   private void hold(Request request, long whole) {
     if (whole > maxBodyBytes) {
-      refuseBody(request, BodyLimits.tooLarge(whole, maxBodyBytes));
+      refuseBody(request, RejectionMarkers.tooLarge(whole, maxBodyBytes));
     } else if (inbound != null && whole > InboundBudget.SMALL_BYTES && whole > request.heldBytes) {
       if (inbound.take(whole - request.heldBytes)) {
         request.heldBytes = whole;

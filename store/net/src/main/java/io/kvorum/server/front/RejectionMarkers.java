@@ -70,7 +70,7 @@ final class RejectionMarkers {
     int length = rest.getInt();
     int largest = rest.getInt();
     if (largest != OVER_BUDGET) {
-      return tooLarge(length, largest);
+      return tooLarge(Integer.toUnsignedLong(length), largest);
     }
     String text = new String(message, MESSAGE_BYTES - length, length, StandardCharsets.UTF_8);
     return text.equals(EtcdError.TOO_MANY_REQUESTS.text())
@@ -79,14 +79,10 @@ final class RejectionMarkers {
   }
 
   /** Returns the error for an oversized request, with the text of grpc-go. */
-  static Status tooLarge(int length, int largest) {
+  static Status tooLarge(long length, int largest) {
     return Status.RESOURCE_EXHAUSTED
         .withDescription(
-            "grpc: received message larger than max ("
-                + Integer.toUnsignedString(length)
-                + " vs. "
-                + largest
-                + ")")
+            "grpc: received message larger than max (" + length + " vs. " + largest + ")")
         .withCause(new UnreadableRequest());
   }
 }
