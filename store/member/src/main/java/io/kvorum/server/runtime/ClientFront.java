@@ -99,7 +99,7 @@ final class ClientFront {
             services.local::channel,
             member.threads().programs(),
             kernel.limits().maxMessageBytes(),
-            replica.ledger().heap(),
+            replica.ledger(),
             new JsonParsing(shared.load.interceptor())),
         health,
         () -> memberHealth.progressReport(own.repairs()),

@@ -15,7 +15,7 @@ import java.util.UUID;
  * length first but cannot fail the call, so it substitutes a marker, which {@link RequestReading}
  * turns into an error. A marker begins with random bytes, so clients cannot forge one.
  */
-final class RejectionMarkers {
+public final class RejectionMarkers {
   /**
    * The length of a marker. It is an unusual one, because real requests of this length need an
    * extra check.
@@ -79,7 +79,7 @@ final class RejectionMarkers {
   }
 
   /** Returns the error for an oversized request, with the text of grpc-go. */
-  static Status tooLarge(long length, int largest) {
+  public static Status tooLarge(long length, int largest) {
     return Status.RESOURCE_EXHAUSTED
         .withDescription(
             "grpc: received message larger than max (" + length + " vs. " + largest + ")")

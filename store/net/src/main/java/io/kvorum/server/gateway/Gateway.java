@@ -32,8 +32,13 @@ import io.kvorum.protocol.v3lockpb.LockGrpc;
 import io.kvorum.server.base.MemoryShares;
 import io.kvorum.server.front.HttpHandler;
 import io.kvorum.server.front.HttpRequest;
+import io.kvorum.server.front.RejectionMarkers;
 import io.kvorum.server.front.StreamedBody;
-import io.kvorum.server.share.HeapBudget;
+import io.kvorum.server.share.Account;
+import io.kvorum.server.share.Client;
+import io.kvorum.server.share.Ledger;
+import io.kvorum.server.share.Pool;
+import io.kvorum.server.share.Resource;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
@@ -51,11 +56,15 @@ public final class Gateway implements HttpHandler {
   private static final String OWN_METADATA = "grpc-metadata-";
   private static final System.Logger LOG = System.getLogger(Gateway.class.getName());
 
+  /** A small request is never refused, so that large ones cannot lock it out. */
+  private static final long UNCOUNTED_BYTES = 64 << 10;
+
   private final Supplier<Channel> services;
   private final Executor threads;
   private final Supplier<Parts> parts;
   private final int maxMessageBytes;
-  private final JsonBudget budget;
+  private final Ledger ledger;
+  private final Pool parsed;
   private final Parsing parsing;
 
   /** Decides when the body of a request is parsed. */
@@ -63,6 +72,11 @@ public final class Gateway implements HttpHandler {
   public interface Parsing {
     /** Runs the task beside the event loops, unless the client goes away first. */
     void schedule(HttpRequest request, Responder responder, Runnable parse);
+
+    /** Returns whose share of the heap the request takes. */
+    default Client clientOf(HttpRequest request) {
+      return Client.NOBODY;
+    }
   }
 
   /** What is only needed from the first request on. */
@@ -74,13 +88,14 @@ public final class Gateway implements HttpHandler {
    * @param maxMessageBytes largest request, as on the way of gRPC
    */
   public Gateway(Supplier<Channel> services, Executor threads, int maxMessageBytes) {
-    this(services, threads, maxMessageBytes, new HeapBudget(Long.MAX_VALUE), (_, _, parse) -> threads.execute(parse));
+    this(services, threads, maxMessageBytes, new Ledger(), (_, _, parse) -> threads.execute(parse));
   }
 
   /** As the other constructor, for a server whose clients take turns, and whose data leaves less heap for requests as it grows. */
-  public Gateway(Supplier<Channel> services, Executor threads, int maxMessageBytes, HeapBudget heap, Parsing parsing) {
+  public Gateway(Supplier<Channel> services, Executor threads, int maxMessageBytes, Ledger ledger, Parsing parsing) {
     long shareBytes = MemoryShares.ofProcess().jsonRequestBytes();
-    this.budget = new JsonBudget(() -> Math.min(shareBytes, heap.besideDataBytes()));
+    this.ledger = ledger;
+    this.parsed = ledger.pool(Resource.JSON_MEMORY, () -> Math.min(shareBytes, ledger.heap().besideDataBytes()));
     this.parsing = parsing;
     this.maxMessageBytes = maxMessageBytes;
     this.services = services;
@@ -150,7 +165,7 @@ public final class Gateway implements HttpHandler {
   /** Starts a call whose requests are still arriving. */
   private StreamExchange stream(HttpRequest request, GatewayMethod method, Responder responder, Consumer<Consumer<byte[]>> receive) {
     JsonForms forms = parts.get().forms();
-    SocketRequests requests = new SocketRequests(receive, threads, method.request(), forms, budget);
+    SocketRequests requests = new SocketRequests(receive, threads, parser(request, method));
     StreamExchange exchange = new StreamExchange(call(method), responder, forms, requests);
     requests.onMore(exchange::send);
     exchange.start(metadata(request));
@@ -189,32 +204,68 @@ public final class Gateway implements HttpHandler {
     JsonValues values = new JsonValues(new String(request.body(), StandardCharsets.UTF_8));
     if (method.takesManyRequests()) {
       ClientCall<Message, Message> call = call(method);
-      new StreamExchange(call, responder, forms, new Requests.Written(values, method.request(), forms, budget)).start(metadata(request));
+      new StreamExchange(call, responder, forms, new Requests.Written(values, parser(request, method))).start(metadata(request));
       return;
     }
     String json = values.hasNext() ? values.next() : "{}";
-    try (JsonBudget.Reservation memory = budget.reserve(json)) {
-      send(request, responder, method, forms.read(json, method.request()), memory);
+    Runnable release = () -> {};
+    try {
+      release = reserve(() -> parsing.clientOf(request), json);
+      Message message = forms.read(json, method.request());
+      if (message.getSerializedSize() > maxMessageBytes) {
+        throw RejectionMarkers.tooLarge(message.getSerializedSize(), maxMessageBytes).asRuntimeException();
+      }
+      // A transaction keeps its many objects until it ends. Other messages have few, and may wait for ever.
+      Runnable onClose = () -> {};
+      if (message instanceof TxnRequest) {
+        onClose = release;
+        release = () -> {};
+      }
+      send(request, responder, method, message, onClose);
     } catch (InvalidProtocolBufferException wrong) {
       responder.respond(forms.refusal(Status.INVALID_ARGUMENT.withDescription(wrong.getMessage())));
-    } catch (StatusRuntimeException noMemory) {
-      responder.respond(forms.refusal(noMemory.getStatus()));
+    } catch (StatusRuntimeException refused) {
+      responder.respond(forms.refusal(refused.getStatus()));
+    } finally {
+      release.run();
     }
   }
 
-  private void send(HttpRequest request, Responder responder, GatewayMethod method, Message message, JsonBudget.Reservation memory) {
-    JsonForms forms = parts.get().forms();
-    if (message.getSerializedSize() > maxMessageBytes) {
-      String text = "grpc: received message larger than max (" + message.getSerializedSize() + " vs. " + maxMessageBytes + ")";
-      responder.respond(forms.refusal(Status.RESOURCE_EXHAUSTED.withDescription(text)));
-      return;
+  private Requests.Parser parser(HttpRequest request, GatewayMethod method) {
+    Client client = parsing.clientOf(request);
+    return json -> {
+      Runnable release = reserve(() -> client, json);
+      try {
+        return parts.get().forms().read(json, method.request());
+      } finally {
+        release.run();
+      }
+    };
+  }
+
+  /** Takes the heap for parsing from the client's share, and returns what releases it. Throws a {@code StatusRuntimeException} if there is no room. */
+  private Runnable reserve(Supplier<Client> client, String json) {
+    long bytes = JsonCost.ofParsing(json);
+    if (bytes <= UNCOUNTED_BYTES) {
+      return () -> {};
     }
+    if (bytes > parsed.capacity()) {
+      String text = "kvorum: request is too large: parsing its JSON takes %s of heap, and the limit is %s; send smaller requests, use gRPC, or raise the heap size";
+      throw Status.RESOURCE_EXHAUSTED.withDescription(text.formatted(MemoryShares.mebibytes(bytes), MemoryShares.mebibytes(parsed.capacity()))).asRuntimeException();
+    }
+    Account account = ledger.account(client.get());
+    if (!parsed.tryTake(account, bytes)) {
+      throw parsed.refusal(account, EtcdError.TOO_MANY_REQUESTS.status()).asRuntimeException();
+    }
+    return () -> parsed.release(account, bytes);
+  }
+
+  private void send(HttpRequest request, Responder responder, GatewayMethod method, Message message, Runnable onClose) {
+    JsonForms forms = parts.get().forms();
     if (method.givesManyAnswers()) {
       new StreamExchange(call(method), responder, forms, Requests.one(message)).start(metadata(request));
     } else {
       ClientCall<Message, Message> call = services.get().newCall(method.grpc(), CallOptions.DEFAULT);
-      // A transaction keeps its many objects until it ends. Other messages have few, and may wait for ever.
-      Runnable onClose = message instanceof TxnRequest ? memory.transfer()::close : () -> {};
       new UnaryExchange(call, responder, forms, changesNothing(message), threads, onClose).start(metadata(request), message);
     }
   }

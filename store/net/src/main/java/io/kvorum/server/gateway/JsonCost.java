@@ -7,8 +7,9 @@ import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveResponse;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.ResponseOp;
 import io.kvorum.protocol.etcdserverpb.TxnResponse;
+import io.kvorum.server.base.MemoryShares;
 
-/** Estimates the memory that a response uses until its JSON form has been sent to the client. */
+/** Estimates the memory that a message uses on its way from or to JSON. */
 final class JsonCost {
   /**
    * Covers the message and its JSON form, which is a third longer, both on the heap and in network
@@ -21,7 +22,30 @@ final class JsonCost {
 
   private static final long BYTES_PER_LIST_ENTRY = 80;
 
+  /** Covers the objects of one name or value of a request, in the tree and in the message. */
+  private static final long BYTES_PER_VALUE = 128;
+
+  private static final char LATIN_1_MAX = 0xff;
+
   private JsonCost() {}
+
+  /**
+   * The parser builds a tree of the whole text, unknown fields included. Each name or value follows
+   * a separator. Those in strings count too, but base64 has none.
+   */
+  static long ofParsing(String json) {
+    long values = 0;
+    long bytesPerChar = 1;
+    for (int i = 0; i < json.length(); i++) {
+      char next = json.charAt(i);
+      if (next == '{' || next == '[' || next == ',' || next == ':') {
+        values++;
+      } else if (next > LATIN_1_MAX) {
+        bytesPerChar = Character.BYTES;
+      }
+    }
+    return MemoryShares.JSON_COPIES * bytesPerChar * json.length() + BYTES_PER_VALUE * values;
+  }
 
   static long of(Message response) {
     return BYTES_PER_BYTE * response.getSerializedSize() + ofItems(response);

@@ -11,6 +11,11 @@ interface Requests {
   /** Whether there will be no more, once {@link #next} has answered null. */
   boolean over();
 
+  /** Parses one request, within the heap that its client may take. */
+  interface Parser {
+    Message parse(String json) throws InvalidProtocolBufferException;
+  }
+
   /** This one alone. */
   static Requests one(Message message) {
     return new Requests() {
@@ -35,16 +40,12 @@ interface Requests {
     private static final System.Logger LOG = System.getLogger(Requests.class.getName());
 
     private final JsonValues values;
-    private final Message empty;
-    private final JsonForms forms;
-    private final JsonBudget budget;
+    private final Parser parser;
     private boolean failed;
 
-    Written(JsonValues values, Message empty, JsonForms forms, JsonBudget budget) {
-      this.budget = budget;
+    Written(JsonValues values, Parser parser) {
       this.values = values;
-      this.empty = empty;
-      this.forms = forms;
+      this.parser = parser;
     }
 
     @Override
@@ -52,9 +53,8 @@ interface Requests {
       if (failed || !values.hasNext()) {
         return null;
       }
-      String json = values.next();
-      try (var _ = budget.reserve(json)) {
-        return forms.read(json, empty);
+      try {
+        return parser.parse(values.next());
       } catch (InvalidProtocolBufferException wrong) {
         LOG.log(System.Logger.Level.DEBUG, "cannot parse a request of a JSON gateway stream", wrong);
         failed = true;

@@ -9,9 +9,7 @@ import java.util.function.Consumer;
 final class SocketRequests implements Requests {
   private final Consumer<Consumer<byte[]>> receive;
   private final Executor threads;
-  private final Message empty;
-  private final JsonForms forms;
-  private final JsonBudget budget;
+  private final Parser parser;
   private Runnable onMore = () -> {};
   private Requests.Written message;
   private boolean waiting;
@@ -21,12 +19,10 @@ final class SocketRequests implements Requests {
    * @param receive runs an action with the next message, or with null after the last
    * @param threads where messages are read
    */
-  SocketRequests(Consumer<Consumer<byte[]>> receive, Executor threads, Message empty, JsonForms forms, JsonBudget budget) {
-    this.budget = budget;
+  SocketRequests(Consumer<Consumer<byte[]>> receive, Executor threads, Parser parser) {
     this.receive = receive;
     this.threads = threads;
-    this.empty = empty;
-    this.forms = forms;
+    this.parser = parser;
   }
 
   /** Who asks again when a message has come. */
@@ -50,7 +46,7 @@ final class SocketRequests implements Requests {
     synchronized (this) {
       waiting = false;
       ended = bytes == null;
-      message = ended ? null : new Requests.Written(new JsonValues(new String(bytes, StandardCharsets.UTF_8)), empty, forms, budget);
+      message = ended ? null : new Requests.Written(new JsonValues(new String(bytes, StandardCharsets.UTF_8)), parser);
     }
     onMore.run();
   }

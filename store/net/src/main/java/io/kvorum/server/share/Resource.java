@@ -27,6 +27,7 @@ public enum Resource {
   TOKENS("", "tokens", "reuse tokens"),
   PASSWORD_CHECKS("", "waiting password checks", "log in once, and reuse the token"),
   REQUEST_MEMORY("bytes", "bytes of request memory", "send fewer large requests at once"),
+  JSON_MEMORY("bytes", "bytes of parsed JSON", "send fewer or smaller requests, or use gRPC"),
   RESPONSE_MEMORY(
       "bytes", "bytes of response memory", "read the earlier responses, or ask for less"),
   EVENT_MEMORY("bytes", "bytes of event memory", "read the events"),

@@ -37,7 +37,8 @@ public final class JsonParsing implements Gateway.Parsing {
     }
   }
 
-  private Client clientOf(HttpRequest request) {
+  @Override
+  public Client clientOf(HttpRequest request) {
     String token = request.header("authorization").replaceFirst("^" + AccessInterceptor.BEARER, "");
     String user = token.isEmpty() ? "" : load.userOf(token);
     return user.isEmpty() ? Caller.clientOf(request.origin()) : Client.ofUser(user);
