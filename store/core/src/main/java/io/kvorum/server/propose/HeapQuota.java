@@ -10,7 +10,6 @@ import io.kvorum.server.kernel.Proposals;
 import io.kvorum.server.logging.Log;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -40,27 +39,15 @@ public final class HeapQuota extends ForwardingProposals {
 
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  private final LongSupplier storeBytes;
-  private final IntSupplier leases;
+  private final LongSupplier dataBytes;
   private final long limitBytes;
   private final LongSupplier nanoTime;
   private final AtomicLong warnedNanos;
 
-  /**
-   * Creates a quota in front of {@code log}.
-   *
-   * @param storeBytes the heap that the store's data and the users and roles take
-   * @param leases the number of leases
-   */
-  public HeapQuota(
-      Proposals log,
-      LongSupplier storeBytes,
-      IntSupplier leases,
-      long limitBytes,
-      LongSupplier nanoTime) {
+  /** Creates a quota in front of {@code log}. {@code dataBytes} supplies {@link #usedBytes}. */
+  public HeapQuota(Proposals log, LongSupplier dataBytes, long limitBytes, LongSupplier nanoTime) {
     super(log);
-    this.storeBytes = storeBytes;
-    this.leases = leases;
+    this.dataBytes = dataBytes;
     this.limitBytes = limitBytes;
     this.nanoTime = nanoTime;
     this.warnedNanos = new AtomicLong(nanoTime.getAsLong() - WARNING_INTERVAL_NANOS);
@@ -78,7 +65,7 @@ public final class HeapQuota extends ForwardingProposals {
 
   @Override
   public <T> void propose(LogRequest.Builder request, Completion<T> completion) {
-    long usedBytes = usedBytes(storeBytes.getAsLong(), leases.getAsInt());
+    long usedBytes = dataBytes.getAsLong();
     long cost = PutCost.of(request);
     long neededBytes = cost <= ORDINARY_KEY_BYTES ? 0 : bytesForKeys(request);
     if (usedBytes + neededBytes < limitBytes || (cost == 0 && !addsToAuth(request))) {

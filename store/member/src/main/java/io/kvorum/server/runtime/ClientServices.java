@@ -194,7 +194,7 @@ final class ClientServices {
             own.certificates,
             own.files,
             own.last,
-            replica::heapBytes,
+            replica.heapBytes(),
             ManagementFactory.getRuntimeMXBean().getStartTime(),
             own.slowLeader::handover,
             System::currentTimeMillis);

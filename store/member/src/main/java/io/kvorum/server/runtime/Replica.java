@@ -26,6 +26,7 @@ import io.kvorum.server.watch.WatchHub;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
@@ -39,6 +40,7 @@ import java.util.stream.Stream;
  * @param machine what the log is applied to
  * @param meter counts what is applied and read
  * @param ledger what each client holds on this member
+ * @param heapBytes the heap that counts against the memory quota
  * @param kernel set once consensus is there; headers of watch answers need it
  */
 record Replica(
@@ -55,6 +57,7 @@ record Replica(
     Machine machine,
     ApplyMeter meter,
     Ledger ledger,
+    LongSupplier heapBytes,
     AtomicReference<Kernel> kernel) {
   private static final long FUTURE_READ_MILLIS = 1_000;
 
@@ -68,8 +71,10 @@ record Replica(
     Members members = new Members(genesis);
     long dataBytes = MemoryShares.ofProcess().dataBytes();
     AuthState auth = new AuthState(tokens);
-    Lessor lessor = new Lessor(System::nanoTime, new LeaseOwners(ledger, () -> HeapQuota.leaseCapacity(dataBytes, store.heapBytes() + auth.heapBytes())));
-    ledger.heap().count(() -> HeapQuota.usedBytes(store.heapBytes() + auth.heapBytes(), lessor.size()));
+    LongSupplier besideLeases = () -> store.heapBytes() + auth.heapBytes();
+    Lessor lessor = new Lessor(System::nanoTime, new LeaseOwners(ledger, () -> HeapQuota.leaseCapacity(dataBytes, besideLeases.getAsLong())));
+    LongSupplier heapBytes = () -> HeapQuota.usedBytes(besideLeases.getAsLong(), lessor.size());
+    ledger.heap().count(heapBytes);
     Alarms alarms = new Alarms();
     StandbyState standby = new StandbyState();
     ApplyMeter meter = new ApplyMeter(slowApply);
@@ -80,12 +85,7 @@ record Replica(
     auth.onAccessChange(watches::accessChanged);
     List<ChangeListener> listeners = Stream.concat(Stream.of(watches, waits), more.stream()).toList();
     Machine machine = new Machine(new Machine.Parts(store, lessor, members, alarms, auth, standby), calls, listeners, meter, ResponseBudget.forWrites(ledger.heap()));
-    return new Replica(store, members, lessor, alarms, auth, standby, tokens, calls, waits, watches, machine, meter, ledger, kernel);
-  }
-
-  /** Returns the heap that counts against the memory quota. */
-  long heapBytes() {
-    return HeapQuota.usedBytes(store.heapBytes() + auth.heapBytes(), lessor.size());
+    return new Replica(store, members, lessor, alarms, auth, standby, tokens, calls, waits, watches, machine, meter, ledger, heapBytes, kernel);
   }
 
   /** Everything as of one position in the log; only where that position cannot move: on the raft thread. */

@@ -68,12 +68,7 @@ final class Services {
     access = new Access(replica.auth(), tokens);
     long dataBytes = MemoryShares.ofProcess().dataBytes();
     HeapQuota heapQuota =
-        new HeapQuota(
-            kernel.proposals(),
-            () -> kernel.store().heapBytes() + replica.auth().heapBytes(),
-            replica.lessor()::size,
-            dataBytes,
-            System::nanoTime);
+        new HeapQuota(kernel.proposals(), replica.heapBytes(), dataBytes, System::nanoTime);
     LocalCluster local =
         new LocalCluster(
             kernel.with(new OwnProposals(heapQuota)),
