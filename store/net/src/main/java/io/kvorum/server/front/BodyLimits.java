@@ -35,6 +35,9 @@ final class BodyLimits extends ChannelDuplexHandler {
    */
   private static final long CLOSE_SECONDS = 1;
 
+  /** The same for an oversized body, which a client may send in full before it reads the error. */
+  private static final long OVERSIZED_CLOSE_SECONDS = 30;
+
   private final InboundBudget budget;
   private final int bodyBytesMax;
 
@@ -154,10 +157,9 @@ final class BodyLimits extends ChannelDuplexHandler {
     Runnable send =
         () -> {
           context.writeAndFlush(response, refused);
-          // A client that sends its whole oversized body before it reads must still get the error.
-          if (bodyBytes <= bodyBytesMax) {
-            context.executor().schedule(() -> context.close(), CLOSE_SECONDS, TimeUnit.SECONDS);
-          }
+          long seconds = bodyBytes > bodyBytesMax ? OVERSIZED_CLOSE_SECONDS : CLOSE_SECONDS;
+          var timer = context.executor().schedule(() -> context.close(), seconds, TimeUnit.SECONDS);
+          context.channel().closeFuture().addListener(_ -> timer.cancel(false));
         };
     long delayNanos = budget.chargeRefusal(requestedBytes);
     if (delayNanos == 0) {
