@@ -1,6 +1,9 @@
 package io.kvorum.server.runtime;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import io.kvorum.client.HistoryId;
+import io.kvorum.raft.RaftStatus;
 import io.kvorum.server.base.FeatureLevel;
 import io.kvorum.server.base.Version;
 import io.kvorum.server.cluster.HistoryIdAssigner;
@@ -14,6 +17,8 @@ import io.kvorum.server.standby.StandbySupervisor;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 
 /**
  * Writes to the log what the cluster must know: this member's attributes and, on the leader, the
@@ -23,6 +28,7 @@ final class Announcer {
   private static final Log LOG = Log.of(Member.class);
   private static final long DUTIES_FIRST_MILLIS = 100;
   private static final long DUTIES_MILLIS = 500;
+  private static final long MEMBERSHIP_POLL_MILLIS = 5;
 
   private final Consensus consensus;
   private final MemberContext member;
@@ -86,7 +92,7 @@ final class Announcer {
                     clientUrls,
                     announcedLevel(),
                     HistoryId.forNewHistory(new SecureRandom())))
-        .thenCompose(announced -> awaitOwnMembership())
+        .thenCompose(announced -> awaitOwnMembership(consensus::status, timer))
         .thenCompose(listed -> setVersionIfAlone());
   }
 
@@ -94,11 +100,14 @@ final class Announcer {
    * A new member can apply its addition and its announcement in one round. Until that round is
    * over, Raft's status lacks the member, and clients would be told that it has stopped.
    */
-  private CompletableFuture<Void> awaitOwnMembership() {
-    if (consensus.status().membership().contains(member.kernel().memberId())) {
+  static CompletableFuture<Void> awaitOwnMembership(Supplier<RaftStatus> status, Executor timer) {
+    RaftStatus now = status.get();
+    if (now.membership().contains(now.id())) {
       return CompletableFuture.completedFuture(null);
     }
-    return member.node().atPosition(position -> position).handle((position, busy) -> null);
+    Executor later = CompletableFuture.delayedExecutor(MEMBERSHIP_POLL_MILLIS, MILLISECONDS, timer);
+    return CompletableFuture.completedFuture(null)
+        .thenComposeAsync(_ -> awaitOwnMembership(status, timer), later);
   }
 
   private int announcedLevel() {
