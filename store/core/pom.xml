@@ -35,6 +35,11 @@
       <artifactId>jose4j</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.pcollections</groupId>
+      <artifactId>pcollections</artifactId>
+      <version>5.0.0</version>
+    </dependency>
+    <dependency>
       <!-- Tests create certificates with it. In the server, Netty would register it as a security provider, which adds most of a second to each start with TLS. -->
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcpkix-jdk18on</artifactId>

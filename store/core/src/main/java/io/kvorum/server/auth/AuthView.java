@@ -12,6 +12,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import org.pcollections.TreePMap;
+import org.pcollections.TreePSet;
 
 /** All users and roles at one auth revision. Immutable; a changed copy shares all that has not changed. */
 final class AuthView {
@@ -38,17 +40,17 @@ final class AuthView {
 
   private final boolean enabled;
   private final long revision;
-  private final SortedTree<String, User> users;
-  private final SortedTree<String, RoleGrants> roles;
+  private final TreePMap<String, User> users;
+  private final TreePMap<String, RoleGrants> roles;
 
   /** Finds the users of a role. */
-  private final SortedTree<Holder, Boolean> holders;
+  private final TreePSet<Holder> holders;
 
   private final long heapBytes;
   private final Map<String, Permissions> permissions = new ConcurrentHashMap<>();
   private final AtomicLong cachedRanges = new AtomicLong();
 
-  private AuthView(boolean enabled, long revision, SortedTree<String, User> users, SortedTree<String, RoleGrants> roles, SortedTree<Holder, Boolean> holders, long heapBytes) {
+  private AuthView(boolean enabled, long revision, TreePMap<String, User> users, TreePMap<String, RoleGrants> roles, TreePSet<Holder> holders, long heapBytes) {
     this.enabled = enabled;
     this.revision = revision;
     this.users = users;
@@ -58,8 +60,8 @@ final class AuthView {
   }
 
   static AuthView empty() {
-    SortedTree<Holder, Boolean> holders = new SortedTree<>(Comparator.comparing(Holder::role).thenComparing(Holder::user));
-    return new AuthView(false, FIRST_REVISION, new SortedTree<>(String::compareTo), new SortedTree<>(String::compareTo), holders, 0);
+    TreePSet<Holder> holders = TreePSet.empty(Comparator.comparing(Holder::role).thenComparing(Holder::user));
+    return new AuthView(false, FIRST_REVISION, TreePMap.empty(), TreePMap.empty(), holders, 0);
   }
 
   static AuthView of(StoredAuth stored) {
@@ -100,12 +102,12 @@ final class AuthView {
   }
 
   /** By name. */
-  SortedTree<String, User> users() {
+  TreePMap<String, User> users() {
     return users;
   }
 
   /** By name. */
-  SortedTree<String, RoleGrants> roles() {
+  TreePMap<String, RoleGrants> roles() {
     return roles;
   }
 
@@ -133,29 +135,29 @@ final class AuthView {
   private AuthView replacing(String name, User user) {
     User former = users.get(name);
     Set<String> lost = new HashSet<>(former == null ? List.of() : former.getRolesList());
-    SortedTree<Holder, Boolean> changed = holders;
+    TreePSet<Holder> changed = holders;
     for (String role : user == null ? Set.<String>of() : new HashSet<>(user.getRolesList())) {
-      changed = lost.remove(role) ? changed : changed.with(new Holder(role, name), true);
+      changed = lost.remove(role) ? changed : changed.plus(new Holder(role, name));
     }
     for (String role : lost) {
-      changed = changed.without(new Holder(role, name));
+      changed = changed.minus(new Holder(role, name));
     }
     long bytes = heapBytes + heapBytes(user) - heapBytes(former);
-    return new AuthView(enabled, revision + 1, user == null ? users.without(name) : users.with(name, user), roles, changed, bytes);
+    return new AuthView(enabled, revision + 1, user == null ? users.minus(name) : users.plus(name, user), roles, changed, bytes);
   }
 
   AuthView with(RoleGrants role) {
     String name = role.name();
     RoleGrants former = roles.get(name);
     long bytes = heapBytes + role.heapBytes() - (former == null ? 0 : former.heapBytes());
-    return new AuthView(enabled, revision + 1, users, roles.with(name, role), holders, bytes);
+    return new AuthView(enabled, revision + 1, users, roles.plus(name, role), holders, bytes);
   }
 
   /** The role goes, and every user loses it. */
   AuthView withoutRole(String name) {
-    AuthView view = new AuthView(enabled, revision, users, roles.without(name), holders, heapBytes - roles.get(name).heapBytes());
+    AuthView view = new AuthView(enabled, revision, users, roles.minus(name), holders, heapBytes - roles.get(name).heapBytes());
     Holder first = new Holder(name, "");
-    for (Holder holder = holders.ceilingKey(first); holder != null && holder.role.equals(name); holder = view.holders.ceilingKey(first)) {
+    for (Holder holder = holders.ceiling(first); holder != null && holder.role.equals(name); holder = view.holders.ceiling(first)) {
       view = view.replacing(holder.user, withoutRole(users.get(holder.user), name));
     }
     return view.at(enabled, revision + 1);

@@ -38,7 +38,7 @@ final class RoleChanges {
       return get(now, request.getAuthRoleGet(), header);
     }
     if (request.hasAuthRoleList()) {
-      return Step.same(now, AuthRoleListResponse.newBuilder().setHeader(header).addAllRoles(now.roles().keys()).build());
+      return Step.same(now, AuthRoleListResponse.newBuilder().setHeader(header).addAllRoles(now.roles().keySet()).build());
     }
     return request.hasAuthRoleGrantPermission()
         ? grant(now, request.getAuthRoleGrantPermission(), header)

@@ -7,6 +7,7 @@ import io.kvorum.protocol.authpb.Role;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Supplier;
+import org.pcollections.TreePMap;
 
 /** A role, in a form in which a grant or revocation copies no other permissions. Immutable. */
 final class RoleGrants {
@@ -15,8 +16,8 @@ final class RoleGrants {
 
   private static final Comparator<Grant> BY_KEY = Comparator.comparing(Grant::key, BYTES);
   private static final Comparator<Grant> BY_RANGE = BY_KEY.thenComparing(Grant::end, BYTES);
-  private static final SortedTree<Grant, Permission> NONE =
-      new SortedTree<>(BY_RANGE.thenComparingLong(Grant::number));
+  private static final TreePMap<Grant, Permission> NONE =
+      TreePMap.empty(BY_RANGE.thenComparingLong(Grant::number));
 
   /**
    * Identifies a permission. A role that was imported from etcd can have the same range twice.
@@ -26,13 +27,13 @@ final class RoleGrants {
   private record Grant(ByteString key, ByteString end, long number) {}
 
   private final ByteString name;
-  private final SortedTree<Grant, Permission> grants;
+  private final TreePMap<Grant, Permission> grants;
   private final long nextNumber;
   private final long heapBytes;
   private final Supplier<Permissions> ranges = Suppliers.memoize(() -> Permissions.of(list()));
 
   private RoleGrants(
-      ByteString name, SortedTree<Grant, Permission> grants, long nextNumber, long heapBytes) {
+      ByteString name, TreePMap<Grant, Permission> grants, long nextNumber, long heapBytes) {
     this.name = name;
     this.grants = grants;
     this.nextNumber = nextNumber;
@@ -66,7 +67,7 @@ final class RoleGrants {
 
   /** Ranges that begin with the same key stay in the order of their grants, as in etcd. */
   List<Permission> list() {
-    return grants.keys().stream()
+    return grants.keySet().stream()
         .sorted(BY_KEY.thenComparingLong(Grant::number))
         .map(grants::get)
         .toList();
@@ -81,7 +82,7 @@ final class RoleGrants {
     long growth = heapBytes(permission) - heapBytes(grants.get(held));
     // The former grant would keep a second copy of the range.
     Grant grant = new Grant(permission.getKey(), permission.getRangeEnd(), held.number);
-    return new RoleGrants(name, grants.with(grant, permission), nextNumber, heapBytes + growth);
+    return new RoleGrants(name, grants.plus(grant, permission), nextNumber, heapBytes + growth);
   }
 
   /** Returns null if this very range is not granted. */
@@ -91,13 +92,13 @@ final class RoleGrants {
       return null;
     }
     long left = heapBytes - heapBytes(grants.get(held));
-    return new RoleGrants(name, grants.without(held), nextNumber, left);
+    return new RoleGrants(name, grants.minus(held), nextNumber, left);
   }
 
   private RoleGrants plus(Permission permission) {
     Grant grant = new Grant(permission.getKey(), permission.getRangeEnd(), nextNumber);
     return new RoleGrants(
-        name, grants.with(grant, permission), nextNumber + 1, heapBytes + heapBytes(permission));
+        name, grants.plus(grant, permission), nextNumber + 1, heapBytes + heapBytes(permission));
   }
 
   private Grant find(ByteString key, ByteString end) {

@@ -46,7 +46,7 @@ final class UserChanges {
       return get(now, request.getAuthUserGet(), header);
     }
     if (request.hasAuthUserList()) {
-      return Step.same(now, AuthUserListResponse.newBuilder().setHeader(header).addAllUsers(now.users().keys()).build());
+      return Step.same(now, AuthUserListResponse.newBuilder().setHeader(header).addAllUsers(now.users().keySet()).build());
     }
     return null;
   }
