@@ -6,6 +6,7 @@ import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnknownFieldSet;
 import io.kvorum.client.LimitedInput;
 import io.kvorum.files.CheckedFiles;
 import java.io.IOException;
@@ -86,20 +87,21 @@ public final class EtcdV2Keys {
     if (newest.isEmpty()) {
       return;
     }
-    long bytesMax = (Runtime.getRuntime().maxMemory() / 3) >> 20 << 20;
+    long bytesMax = (Runtime.getRuntime().maxMemory() / 4) >> 20 << 20;
     try (InputStream in =
         new LimitedInput(Files.newInputStream(newest.get()), newest.get().toString(), bytesMax)) {
       // The file holds a checksum and a Raft snapshot, whose data is the v2 store as JSON.
-      ByteString store =
-          ProtoFields.parse(ProtoFields.parse(ByteString.readFrom(in)).bytes(2)).bytes(1);
+      // Each parser copies its input, and a third copy would not fit the heap.
+      ByteString snapshot = new ProtoFields(UnknownFieldSet.parseFrom(in)).bytes(2);
+      ByteString store = ProtoFields.parse(snapshot).bytes(1);
       if (!store.isEmpty()) {
         readNode(new JsonReader(new InputStreamReader(store.newInput(), UTF_8)));
       }
     } catch (LimitedInput.TooLargeException tooLarge) {
       throw new RefusedFileException(
           tooLarge.getMessage()
-              + ", a third of the heap; give the process more memory, or pass --drop-v2-keys if no"
-              + " application uses etcd's v2 API");
+              + ", a quarter of the heap; give the process more memory, or pass --drop-v2-keys if"
+              + " no application uses etcd's v2 API");
     } catch (IOException | IllegalStateException unreadable) {
       throw new RefusedFileException(
           newest.get()

@@ -151,13 +151,13 @@ record ManifestFile(RevisionLog.Manifest facts, List<SegmentInfo> segments) {
     private static final long serialVersionUID = 1;
 
     TooLargeException(Path path, long mebibytesMax) {
-      super(path + ": larger than the limit of " + mebibytesMax + " MiB, half of the heap; give the process more memory");
+      super(path + ": larger than the limit of " + mebibytesMax + " MiB, a quarter of the heap; give the process more memory");
     }
   }
 
-  /** Returns the content of a manifest. Decoding copies it, so more than half of the heap could never be used. */
+  /** Returns the content of a manifest. Decoding copies it, and both copies must fit the old generation. */
   static byte[] bytes(Path path) throws IOException {
-    long mebibytesMax = Math.min(Runtime.getRuntime().maxMemory() / 2, Integer.MAX_VALUE) >> 20;
+    long mebibytesMax = Math.min(Runtime.getRuntime().maxMemory() / 4, Integer.MAX_VALUE) >> 20;
     if (Files.size(path) > mebibytesMax << 20) {
       throw new TooLargeException(path, mebibytesMax);
     }
