@@ -55,9 +55,13 @@ interface KubernetesApi {
   Instant now() throws IOException;
 
   default JsonNode get(String path) throws IOException {
+    return get(path, Runtime.getRuntime().maxMemory());
+  }
+
+  default JsonNode get(String path, long heapBytes) throws IOException {
     try (InputStream body = open(path, false)) {
       // A tree of Kubernetes objects takes up to ten times their size.
-      long bytesMax = (Runtime.getRuntime().maxMemory() / 16) >> 20 << 20;
+      long bytesMax = (heapBytes / 16) >> 20 << 20;
       // The parser would stop before the end, and closing the body then resets the connection.
       return JSON.readTree(
           new LimitedInput(body, "the response for " + path, bytesMax).readAllBytes());

@@ -2,6 +2,7 @@ package io.kvorum.operator.plugin;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -41,5 +42,19 @@ class KubernetesApiTest {
         };
     assertThat(api.get("/api/v1/pods").path("kind").asText()).isEqualTo("PodList");
     assertThat(resets).hasValue(0);
+  }
+
+  @Test
+  void aResponseMayTakeASixteenthOfTheHeap() throws IOException {
+    long heapBytes = 32 << 20;
+    int limit = 2 << 20;
+    FakeApi api = new FakeApi();
+    for (int bytes = limit - 1; bytes <= limit; bytes++) {
+      api.text("pods", "[" + " ".repeat(bytes - 2) + "]");
+      assertThat(api.get("/api/v1/pods", heapBytes).isArray()).isTrue();
+    }
+    api.text("pods", "[" + " ".repeat(limit - 1) + "]");
+    assertThatThrownBy(() -> api.get("/api/v1/pods", heapBytes))
+        .hasMessage("the response for /api/v1/pods: larger than the limit of 2 MiB");
   }
 }

@@ -3,6 +3,8 @@ package io.kvorum.server.apply;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.kvorum.server.base.MemoryShares;
+import io.kvorum.server.propose.HeapQuota;
 import io.kvorum.server.share.HeapBudget;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
@@ -48,6 +50,21 @@ class ResponseBudgetTest {
       write.add(8 * MIB);
       assertThat(refusal(reads, 9 * MIB)).isEqualTo("etcdserver: too many requests");
     }
+  }
+
+  @Test
+  void aHeapOf256MebibytesListsAbout520000Leases() {
+    int leasesMax = 527_283;
+    MemoryShares shares = new MemoryShares(256 * MIB);
+    HeapBudget whole = new HeapBudget(shares.combinedBytes());
+    whole.count(data::get);
+    ResponseBudget budget = new ResponseBudget(shares.responseHeapBytes(), whole);
+    for (int leases = leasesMax - 1; leases <= leasesMax; leases++) {
+      data.set(HeapQuota.usedBytes(0, leases));
+      assertThat(reserve(budget, 100L * leases)).isEqualTo(100L * leases);
+    }
+    data.set(HeapQuota.usedBytes(0, leasesMax + 1));
+    assertThat(refusal(budget, 100L * (leasesMax + 1))).contains("response is too large");
   }
 
   private static long reserve(ResponseBudget budget, long bytes) {

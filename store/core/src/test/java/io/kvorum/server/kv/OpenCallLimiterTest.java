@@ -12,7 +12,9 @@ import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.RangeStreamResponse;
+import io.kvorum.server.base.MemoryShares;
 import io.kvorum.server.front.LocalPort;
+import io.kvorum.server.share.HeapBudget;
 import io.kvorum.server.share.Ledger;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -68,6 +70,25 @@ class OpenCallLimiterTest {
           .start(new ClientCall.Listener<>() {}, new Metadata());
       assertThatThrownBy(() -> kv.range(RangeRequest.getDefaultInstance()))
           .hasMessageContaining("too many open calls");
+    }
+  }
+
+  @Test
+  void aHeapOf256MebibytesHoldsAbout12000Streams() throws IOException {
+    MemoryShares shares = new MemoryShares(256 << 20);
+    Ledger ledger = new Ledger(new HeapBudget(shares.combinedBytes()));
+    OpenCallLimiter open = new OpenCallLimiter(ledger, shares.openCalls());
+    try (LocalPort port = new LocalPort("open-streams")) {
+      port.start(
+          List.of(new KVGrpc.KVImplBase() {}.bindService()),
+          List.of(open.streams(), open.calls()),
+          null);
+      for (int streams = 0; streams < 12_288; streams++) {
+        openStream(port);
+      }
+      assertThat(ended).isEmpty();
+      openStream(port);
+      assertThat(ended).singleElement().asString().contains("too many open calls");
     }
   }
 }

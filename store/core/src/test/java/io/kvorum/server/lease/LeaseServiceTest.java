@@ -323,4 +323,18 @@ class LeaseServiceTest {
         .isInstanceOfSatisfying(Status.class, s -> assertThat(s.getDescription()).isEqualTo(EtcdError.NO_LEADER.text()))
         .isInstanceOfSatisfying(Status.class, s -> assertThat(s.getCode()).isEqualTo(Status.Code.UNAVAILABLE));
   }
+
+  @Test
+  void aListTakes100BytesForEachLease() {
+    LeaseService service = new LeaseService(rig.kernel, Access.of(auth), rig.lessor, local, remote, timer, new Random(3), new ResponseBudget(300));
+    rig.grant(1, 60);
+    List<String> outcomes = new ArrayList<>();
+    for (long id = 2; id <= 4; id++) {
+      rig.grant(id, 60);
+      service.leaseLeases(
+          LeaseLeasesRequest.getDefaultInstance(),
+          Observers.of(response -> outcomes.add(response.getLeasesCount() + " leases"), error -> outcomes.add(error.getMessage()), () -> {}));
+    }
+    assertThat(outcomes).hasSize(3).startsWith("2 leases", "3 leases").last().asString().contains("kvorum: response is too large");
+  }
 }

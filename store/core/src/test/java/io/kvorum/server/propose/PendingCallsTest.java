@@ -21,6 +21,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Whoever races with whom over a call, it ends exactly once. */
 class PendingCallsTest {
@@ -47,6 +49,20 @@ class PendingCallsTest {
     public void failed(StatusRuntimeException reason) {
       times.incrementAndGet();
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1000, 7000, -1", "1000, 7000, 0", "1000, 7000, 1", "2500, 10000, -1", "2500, 10000, 0", "2500, 10000, 1"})
+  void aWriteTimesOutAfterFiveSecondsAndTwoElectionTimeouts(int electionMillis, long timeoutMillis, int moreNanos) {
+    PendingCalls pending = new PendingCalls(7, 1_000, now::get, new Limits(1_000, 128, 100, electionMillis, 0, 1_000));
+    Outcome outcome = new Outcome();
+    now.addAndGet(TimeUnit.SECONDS.toNanos(1));
+    pending.register(outcome);
+
+    now.addAndGet(TimeUnit.MILLISECONDS.toNanos(timeoutMillis) + moreNanos);
+    pending.sweep(() -> FakeNode.status(Role.LEADER, 1, 0, 0, Map.of()));
+
+    assertThat(outcome.times).hasValue(moreNanos < 0 ? 0 : 1);
   }
 
   @Test

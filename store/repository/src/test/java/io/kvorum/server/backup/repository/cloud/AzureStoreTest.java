@@ -224,4 +224,14 @@ class AzureStoreTest {
     store.put("a", Content.of(new byte[UploadParts.PART_BYTES + 1]));
     assertThat(server.requests).hasSize(6);
   }
+
+  @Test
+  void aResponseMayHave32Mebibytes() throws IOException {
+    for (int more = -1; more <= 1; more++) {
+      server.then(202, " ".repeat((32 << 20) + more));
+    }
+    store.delete("a");
+    store.delete("a");
+    assertThatThrownBy(() -> store.delete("a")).hasMessageContaining("" + (32 << 20));
+  }
 }

@@ -82,7 +82,7 @@ final class RoleServer implements AutoCloseable {
     proofs.add(
         URLDecoder.decode(
             body.replaceAll(
-                ".*(RoleArn|WebIdentityToken)=([^&]*)&?.*?(RoleArn|WebIdentityToken)=([^&]*).*",
+                ".*(RoleArn|WebIdentityToken)=([^&]*+)&?.*?(RoleArn|WebIdentityToken)=([^&]*).*",
                 "$2 $4"),
             StandardCharsets.UTF_8));
     given++;

@@ -177,4 +177,17 @@ class S3RoleCredentialsTest {
       assertThat(bucket.signers.getLast()).startsWith("ASIA");
     }
   }
+
+  @Test
+  void a_token_file_may_have_one_mebibyte() throws IOException {
+    int limit = 1 << 20;
+    for (int bytes = limit - 1; bytes <= limit; bytes++) {
+      String token = "t".repeat(bytes);
+      store(Optional.empty(), webIdentity(token)).close();
+      assertThat(roles.proofs.getLast().contains(token)).isTrue();
+    }
+    Map<String, String> tooLarge = webIdentity("t".repeat(limit + 1));
+    assertThatThrownBy(() -> store(Optional.empty(), tooLarge))
+        .hasMessageContainingAll("AWS_WEB_IDENTITY_TOKEN_FILE", "limit of 1 MiB");
+  }
 }
