@@ -64,7 +64,7 @@ public final class ElectionService implements BindableService {
       programs.answer(
           answer,
           () -> {
-            RangeResponse oldest = store.range(new WaitingLine(store, request.getName()).oldest());
+            RangeResponse oldest = new WaitingLine(store, request.getName()).owner();
             if (oldest.getKvsCount() == 0) {
               throw RecipeException.noLeader();
             }

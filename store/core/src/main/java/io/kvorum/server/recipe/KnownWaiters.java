@@ -50,6 +50,11 @@ final class KnownWaiters {
     return Optional.ofNullable(waiters.lower(new Waiter(revision, ByteString.EMPTY)));
   }
 
+  /** Returns the oldest key if it is certain that none is older. It may be gone by now. */
+  synchronized Optional<Waiter> first() {
+    return waiters.stream().findFirst().filter(first -> first.revision() < completeBefore);
+  }
+
   /** Whether it is certain that no key from before the revision exists. */
   synchronized boolean hasNoneBefore(long revision) {
     return completeBefore >= revision && before(revision).isEmpty();

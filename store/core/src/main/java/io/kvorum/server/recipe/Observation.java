@@ -23,7 +23,7 @@ final class Observation implements Runnable {
   @Override
   public void run() {
     while (true) {
-      RangeResponse oldest = store.range(line.oldest());
+      RangeResponse oldest = line.owner();
       LeaderResponse leader =
           oldest.getKvsCount() > 0 ? answer(oldest.getHeader(), oldest.getKvs(0)) : firstComing(oldest.getHeader().getRevision());
       if (leader != null) {

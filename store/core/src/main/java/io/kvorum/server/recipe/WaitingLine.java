@@ -116,8 +116,25 @@ final class WaitingLine {
     Untouched.call(() -> store.guarded(place.key(), place.revision(), delete));
   }
 
+  /** Returns the owner's key, or none. That takes a read of the whole line, unless waiters on this member have read it. */
+  RangeResponse owner() {
+    KnownWaiters known = store.waitersOf(prefix);
+    for (Optional<Waiter> first = known.first(); first.isPresent(); first = known.first()) {
+      // The count costs nothing, and makes the store check the caller's permission for the whole line.
+      TxnRequest.Builder request = TxnRequest.newBuilder().addCompare(LocalStore.created(first.get().key(), first.get().revision()));
+      request.addSuccessBuilder().setRequestRange(RangeRequest.newBuilder().setKey(first.get().key()));
+      request.addSuccessBuilder().setRequestRange(all().setCountOnly(true));
+      TxnResponse answer = store.txn(request.build());
+      if (answer.getSucceeded()) {
+        return answer.getResponses(0).getResponseRange().toBuilder().setHeader(answer.getHeader()).build();
+      }
+      known.removeDeleted(first.get());
+    }
+    return store.range(oldest());
+  }
+
   /** The owner's key, which is the oldest. */
-  RangeRequest oldest() {
+  private RangeRequest oldest() {
     return all().setSortTarget(RangeRequest.SortTarget.CREATE).setSortOrder(RangeRequest.SortOrder.ASCEND).setLimit(1).build();
   }
 

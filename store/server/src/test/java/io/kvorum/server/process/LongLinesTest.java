@@ -2,6 +2,7 @@ package io.kvorum.server.process;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
@@ -10,7 +11,17 @@ import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.stub.MetadataUtils;
+import io.kvorum.protocol.authpb.Permission;
+import io.kvorum.protocol.etcdserverpb.AuthEnableRequest;
+import io.kvorum.protocol.etcdserverpb.AuthGrpc;
+import io.kvorum.protocol.etcdserverpb.AuthRoleAddRequest;
+import io.kvorum.protocol.etcdserverpb.AuthRoleGrantPermissionRequest;
+import io.kvorum.protocol.etcdserverpb.AuthUserAddRequest;
+import io.kvorum.protocol.etcdserverpb.AuthUserGrantRoleRequest;
+import io.kvorum.protocol.etcdserverpb.AuthenticateRequest;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseGrantRequest;
@@ -19,16 +30,22 @@ import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
 import io.kvorum.protocol.etcdserverpb.WatchRequest;
+import io.kvorum.protocol.v3electionpb.CampaignRequest;
+import io.kvorum.protocol.v3electionpb.ElectionGrpc;
+import io.kvorum.protocol.v3electionpb.LeaderRequest;
+import io.kvorum.protocol.v3electionpb.LeaderResponse;
 import io.kvorum.protocol.v3lockpb.LockGrpc;
 import io.kvorum.protocol.v3lockpb.LockRequest;
 import io.kvorum.protocol.v3lockpb.LockResponse;
 import io.kvorum.server.base.Await;
 import io.kvorum.server.front.LocalPort;
+import io.kvorum.server.recipe.ElectionService;
 import io.kvorum.server.recipe.LockService;
 import io.kvorum.server.runtime.LoneMember;
 import io.kvorum.server.share.HeapBudget;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -92,7 +109,8 @@ class LongLinesTest {
     kv = KVGrpc.newBlockingStub(member.channel);
     Channel counted = ClientInterceptors.intercept(member.channel, new Counter());
     var locks = new LockService(() -> counted, threads, new HeapBudget(Long.MAX_VALUE));
-    port.start(List.of(locks.bindService()), List.of(), null);
+    var elections = new ElectionService(() -> counted, threads, new HeapBudget(Long.MAX_VALUE));
+    port.start(List.of(locks.bindService(), elections.bindService()), List.of(), null);
   }
 
   @AfterEach
@@ -165,5 +183,70 @@ class LongLinesTest {
     delete(last);
     assertThat(waiter.get(SECONDS, TimeUnit.SECONDS).getHeader().getRevision())
         .isGreaterThan(deleted);
+  }
+
+  @Test
+  void theLeaderIsFoundWithoutAReadOfAllKeysWhileACandidateWaits() throws Exception {
+    int candidates = 20;
+    for (int i = candidates; i > 0; i--) {
+      kv.put(put("line/other" + i).toBuilder().setValue(copyFromUtf8("v" + i)).build());
+    }
+    ByteString name = copyFromUtf8("line");
+    var campaign = CampaignRequest.newBuilder().setName(name).setLease(grant()).build();
+    var waiter = ElectionGrpc.newFutureStub(port.channel()).campaign(campaign);
+    Await.until("the candidate watches a key", () -> watches.get() == 1);
+    var elections = ElectionGrpc.newBlockingStub(port.channel());
+    var request = LeaderRequest.newBuilder().setName(name).build();
+    Iterator<LeaderResponse> observed = elections.observe(request);
+
+    for (int i = candidates; i > 0; i--) {
+      ByteString key = copyFromUtf8("line/other" + i);
+      var stored = kv.range(RangeRequest.newBuilder().setKey(key).build());
+      var expected =
+          LeaderResponse.newBuilder().setHeader(stored.getHeader()).setKv(stored.getKvs(0)).build();
+      assertThat(observed.next()).isEqualTo(expected);
+      assertThat(elections.leader(request)).isEqualTo(expected);
+      assertThat(sortedReads).hasValue(1);
+      delete(key);
+    }
+
+    ByteString own = waiter.get(SECONDS, TimeUnit.SECONDS).getLeader().getKey();
+    assertThat(observed.next().getKv().getKey()).isEqualTo(own);
+  }
+
+  private Channel loggedIn(String user) {
+    var login = AuthenticateRequest.newBuilder().setName(user).setPassword("secret").build();
+    Metadata headers = new Metadata();
+    headers.put(
+        Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER),
+        AuthGrpc.newBlockingStub(member.channel).authenticate(login).getToken());
+    return ClientInterceptors.intercept(
+        port.channel(), MetadataUtils.newAttachHeadersInterceptor(headers));
+  }
+
+  @Test
+  void aUserWhoMayReadOnlyTheLeadersKeyIsNotToldThatItLeads() {
+    kv.put(put("line/other"));
+    long lease = grant();
+    var auth = AuthGrpc.newBlockingStub(member.channel);
+    for (String name : List.of("root", "shop")) {
+      auth.userAdd(AuthUserAddRequest.newBuilder().setName(name).setPassword("secret").build());
+      auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(name).build());
+      auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(name).build());
+    }
+    var oneKey = Permission.newBuilder().setKey(copyFromUtf8("line/other"));
+    auth.roleGrantPermission(
+        AuthRoleGrantPermissionRequest.newBuilder().setName("shop").setPerm(oneKey).build());
+    auth.authEnable(AuthEnableRequest.getDefaultInstance());
+    ByteString name = copyFromUtf8("line");
+    var campaign = CampaignRequest.newBuilder().setName(name).setLease(lease).build();
+    var waiter = ElectionGrpc.newFutureStub(loggedIn("root")).campaign(campaign);
+    Await.until("the candidate watches a key", () -> watches.get() == 1);
+
+    var shop = ElectionGrpc.newBlockingStub(loggedIn("shop"));
+    assertThatThrownBy(() -> shop.leader(LeaderRequest.newBuilder().setName(name).build()))
+        .hasMessageContaining("permission denied");
+    assertThat(sortedReads).hasValue(1);
+    waiter.cancel(true);
   }
 }
