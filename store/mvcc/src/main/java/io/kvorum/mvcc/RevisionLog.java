@@ -96,7 +96,7 @@ public interface RevisionLog extends AutoCloseable {
 
     /** How these answers differ from earlier ones, so that a rewrite need not ask about every record. */
     default Progress progress() {
-      return new Progress(Progress.UNKNOWN_PASS, new RevisionSet(0), 0);
+      return new Progress(Progress.UNKNOWN_PASS, new RevisionSet(), 0);
     }
 
     /** Segments were replaced. Their files are deleted only when the views that were taken earlier are closed. */

@@ -1,31 +1,47 @@
 package io.kvorum.mvcc;
 
 import java.util.BitSet;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
- * A superset of the main revisions that were added, in at most 512 KiB. It is exact below revision
- * 4,194,304; above that, one bit stands for several neighbouring revisions. Not thread-safe.
+ * A superset of the main revisions that were added, in about 512 KiB. Revisions that a restore has
+ * skipped take no space. It is exact until it is full, and one bit then stands for several
+ * neighbouring revisions. Not thread-safe.
  */
 public final class RevisionSet {
-  private static final int BITS_LOG2 = 22;
+  private static final int PAGE_BITS = 1 << 16;
+  private static final int PAGES_MAX = 64;
 
-  private final int shift;
-  private final BitSet bits = new BitSet();
+  /** Each key is the number of its page's first bit. */
+  private TreeMap<Long, BitSet> pages = new TreeMap<>();
 
-  /** Creates an empty set for revisions up to {@code highest}. */
-  public RevisionSet(long highest) {
-    shift = Math.max(0, Long.SIZE - Long.numberOfLeadingZeros(Math.max(0, highest)) - BITS_LOG2);
+  private int shift;
+
+  public void add(long main) {
+    set(main >>> shift);
+    while (pages.size() > PAGES_MAX) {
+      Map<Long, BitSet> finer = pages;
+      pages = new TreeMap<>();
+      shift++;
+      finer.forEach((first, page) -> page.stream().forEach(bit -> set((first + bit) >>> 1)));
+    }
   }
 
-  /** Adds a revision that is not above the highest one. */
-  public void add(long main) {
-    bits.set(Math.toIntExact(main >>> shift));
+  private void set(long bit) {
+    int offset = (int) (bit % PAGE_BITS);
+    pages.computeIfAbsent(bit - offset, _ -> new BitSet(PAGE_BITS)).set(offset);
   }
 
   /** Returns the first revision at or above {@code from} in the set, or {@link Long#MAX_VALUE}. */
   public long next(long from) {
     long bit = from >>> shift;
-    int found = bit >= bits.length() ? -1 : bits.nextSetBit((int) bit);
-    return found < 0 ? Long.MAX_VALUE : Math.max(from, (long) found << shift);
+    for (var page : pages.tailMap(bit - bit % PAGE_BITS).entrySet()) {
+      int found = page.getValue().nextSetBit((int) Math.max(0, bit - page.getKey()));
+      if (found >= 0) {
+        return Math.max(from, (page.getKey() + found) << shift);
+      }
+    }
+    return Long.MAX_VALUE;
   }
 }

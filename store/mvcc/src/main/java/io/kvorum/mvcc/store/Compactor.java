@@ -153,7 +153,7 @@ final class Compactor implements AutoCloseable {
     try {
       long number = start.number();
       OptionalLong earlierFloor = hashes.earlierFloor(pinned.floor());
-      RevisionSet died = new RevisionSet(pinned.floor());
+      RevisionSet died = new RevisionSet();
       DropSink dropped =
           (main, _) -> {
             died.add(main);

@@ -179,7 +179,7 @@ public final class VersionedStore implements MvccStore {
     revision = manifest == null ? FIRST_REVISION : manifest.revision();
     floor = manifest == null ? NEVER_COMPACTED : manifest.compactRevision();
     indexedFloor = floor;
-    indexedPass = new RevisionLog.Progress(passes.addAndGet(2), new RevisionSet(0), 0);
+    indexedPass = new RevisionLog.Progress(passes.addAndGet(2), new RevisionSet(), 0);
     hashes.clear();
     checkpoint =
         manifest == null ? Checkpoint.NONE : new Checkpoint(manifest.index(), manifest.term(), manifest.revision(), manifest.machineState());
