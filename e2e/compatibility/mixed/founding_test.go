@@ -6,9 +6,8 @@ import (
 	"time"
 )
 
-// The chart kvorum-store starts its members with this variable and the state "new", at every start.
-func TestAnEmptiedMajorityThatWaitsForAllFoundsNoSecondCluster(t *testing.T) {
-	t.Setenv("ETCD_INITIAL_CLUSTER_WAIT_FOR_ALL", "true")
+// Compose and the chart kvorum-store start their members with the state "new", at every start.
+func TestAnEmptiedMajorityFoundsNoSecondCluster(t *testing.T) {
 	c := servingCluster(t)
 	survivor, emptied := c.Members[0], c.Members[1:]
 	etcdctl(t, survivor, "put", "key", "value")

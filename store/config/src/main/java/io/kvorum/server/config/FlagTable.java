@@ -118,7 +118,7 @@ public final class FlagTable {
         "List of this member's peer URLs to advertise to the rest of the cluster.");
     add(CLUSTERING, "initial-cluster", STRING, "default=http://localhost:2380", ACTIVE, "Initial cluster configuration for bootstrapping.");
     add(CLUSTERING, "initial-cluster-state", Kind.CLUSTER_STATE, "new", ACTIVE, "'new' when bootstrapping a cluster, 'existing' when joining one.");
-    add(CLUSTERING, "initial-cluster-wait-for-all", BOOL, "false", ACTIVE, "Create a new cluster only when all its members run without data, so that lost volumes cannot create a second one.");
+    add(CLUSTERING, "initial-cluster-wait-for-all", BOOL, "true", ACTIVE, "Create a new cluster only when all its members run without data, so that lost volumes cannot create a second one.");
     add(CLUSTERING, "slow-leader-handover", BOOL, "true", RELOADABLE, "Hand over leadership if this member's disk or network stays much slower than that of a quorum.");
     add(CLUSTERING, "initial-cluster-token", STRING, "etcd-cluster", ACTIVE, "Token of the cluster during bootstrap.");
     add(CLUSTERING, "advertise-client-urls", URLS, "http://localhost:2379", ACTIVE, "List of this member's client URLs to advertise to the public.");

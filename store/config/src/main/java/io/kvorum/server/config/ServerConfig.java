@@ -56,7 +56,7 @@ public record ServerConfig(
 
   /** Whether a new cluster needs all of its members, and not only a majority. */
   public boolean waitsForAllFounders() {
-    return !cluster.existing() && "true".equals(options.given().get("initial-cluster-wait-for-all"));
+    return !cluster.existing() && !"false".equals(options.given().get("initial-cluster-wait-for-all"));
   }
 
   /** Whether this member hands over leadership when it is slow. */

@@ -109,7 +109,8 @@ final class Consensus {
         new LostDataGuard(
             directory.member(), directory.guard(), members, log.lastIndex() > 0, failure::complete);
     space = new MemberSpace(replica, log, directory.log(), this::status, limits.electionMillis());
-    boolean founding = config.waitsForAllFounders() && lostData.isUnannounced();
+    boolean founding =
+        config.waitsForAllFounders() && lostData.isUnannounced() && log.lastIndex() == 0;
     transport =
         new PeerTransport(
             identity,

@@ -9,30 +9,42 @@ import io.kvorum.server.peer.MessageGuard;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Implements {@code --initial-cluster-wait-for-all} for a member that has never had a leader. A
+ * Keeps a member that has never had a leader from creating a cluster without all its founders. A
  * majority cannot tell a new cluster from lost volumes, because the member that knows may be down.
  *
  * <ol>
- *   <li>Each founder campaigns, and its requests for votes show whether its log is empty.
- *   <li>Until all have shown an empty log, this member neither votes for an empty log nor counts
- *       votes for its own. It waits without a limit, as any member without a quorum does.
+ *   <li>A founder shows that its log is empty by asking for a vote, or by granting one to this
+ *       member.
+ *   <li>Until all have shown that, this member counts no vote for itself. It waits without a limit,
+ *       as any member without a quorum does.
  *   <li>A leader's message ends the wait, because the cluster exists then.
  * </ol>
  */
 final class FoundingGuard implements MessageGuard {
   private static final Log LOG = Log.of(FoundingGuard.class);
+  private static final String WAITING =
+      "creating no cluster until all members have shown that they have no data; start them. To go"
+          + " on without a member that you know has none, restart another with"
+          + " --initial-cluster-wait-for-all=false";
+
+  /** An ordinary start withholds a few votes too. */
+  private static final int WITHHELD_PER_WARNING = 10;
 
   private final MessageGuard first;
   private final Map<Long, String> awaited = new ConcurrentHashMap<>();
+  private final AtomicInteger withheld = new AtomicInteger();
 
   /** Batches that {@code first} refuses do not count. */
   FoundingGuard(MessageGuard first, Genesis genesis) {
     this.first = first;
     genesis.founders().forEach(founder -> awaited.put(founder.id(), founder.name()));
     awaited.remove(genesis.memberId());
-    logAwaited();
+    if (!awaited.isEmpty()) {
+      LOG.info(WAITING, "waiting-for", awaitedNames());
+    }
   }
 
   @Override
@@ -47,20 +59,24 @@ final class FoundingGuard implements MessageGuard {
   }
 
   private boolean admitsWhileWaiting(long from, List<RaftMessage> messages) {
-    boolean electsEmptyLog = false;
+    boolean grants = false;
     for (RaftMessage message : messages) {
       if (is(message, Type.APPEND, Type.HEARTBEAT)) {
         awaited.clear();
-      } else if (is(message, Type.PRE_VOTE_RESPONSE, Type.VOTE_RESPONSE)) {
-        electsEmptyLog = true;
       } else if (is(message, Type.PRE_VOTE, Type.VOTE) && message.getIndex() == 0) {
-        electsEmptyLog = true;
-        if (awaited.remove(from) != null) {
-          logAwaited();
-        }
+        awaited.remove(from);
+      } else if (is(message, Type.PRE_VOTE_RESPONSE, Type.VOTE_RESPONSE) && !message.getReject()) {
+        awaited.remove(from);
+        grants = true;
       }
     }
-    return awaited.isEmpty() || !electsEmptyLog;
+    if (awaited.isEmpty() || !grants) {
+      return true;
+    }
+    if (withheld.incrementAndGet() % WITHHELD_PER_WARNING == 0) {
+      LOG.warn(WAITING, "waiting-for", awaitedNames());
+    }
+    return false;
   }
 
   @SuppressWarnings("EnumOrdinal") // The peer protocol encodes a type as its ordinal.
@@ -68,12 +84,7 @@ final class FoundingGuard implements MessageGuard {
     return message.getType() == one.ordinal() || message.getType() == other.ordinal();
   }
 
-  private void logAwaited() {
-    if (!awaited.isEmpty()) {
-      LOG.warn(
-          "creating no cluster until all members have shown that they have no data; start them",
-          "waiting-for",
-          awaited.values().stream().sorted().toList());
-    }
+  private List<String> awaitedNames() {
+    return awaited.values().stream().sorted().toList();
   }
 }
