@@ -13,7 +13,7 @@ final class FeatureGates {
           Map.entry("AllBeta", false),
           Map.entry("StopGRPCServiceOnDefrag", false),
           Map.entry("InitialCorruptCheck", false),
-          Map.entry("CompactHashCheck", false),
+          Map.entry("CompactHashCheck", true),
           Map.entry("LeaseCheckpoint", false),
           Map.entry("LeaseCheckpointPersist", false),
           Map.entry("SetMemberLocalAddr", false),
@@ -27,7 +27,7 @@ final class FeatureGates {
 
   private FeatureGates() {}
 
-  /** Each gate with its stage and default, as etcd's help has it. */
+  /** Each gate with its stage and default, in the form of etcd's help. */
   static List<String> known() {
     return new TreeMap<>(DEFAULTS)
         .entrySet().stream()

@@ -68,6 +68,8 @@ class FlagListTest {
               }
               if (flag.kind() == Flag.Kind.DURATION) {
                 assertThat(GoSyntax.duration(flag.defaultValue())).as(name).isEqualTo(GoSyntax.duration(expected));
+              } else if (name.equals("experimental-compact-hash-check-enabled")) {
+                assertThat(flag.defaultValue()).as("the check is on, unlike in etcd").isEqualTo("true");
               } else {
                 assertThat(flag.defaultValue()).as(name).isEqualTo(expected);
               }

@@ -58,7 +58,7 @@ class OptionsTest {
         .containsEntry("CompactHashCheck", true).containsEntry("SetMemberLocalAddr", true).containsEntry("InitialCorruptCheck", false)
         .containsEntry("TxnModeWriteWithSharedBuffer", true).containsEntry("AllBeta", false);
     assertThat(serve(Map.of(), "--feature-gates=AllBeta=false").featureGates())
-        .containsEntry("TxnModeWriteWithSharedBuffer", false).containsEntry("CompactHashCheck", false);
+        .containsEntry("TxnModeWriteWithSharedBuffer", false).containsEntry("InitialCorruptCheck", false);
   }
 
   @Test

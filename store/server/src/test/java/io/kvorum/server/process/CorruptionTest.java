@@ -253,7 +253,7 @@ class CorruptionTest {
 
   @Test
   void the_comparison_at_a_compaction_finds_it_too() throws Exception {
-    String[] gate = {"--feature-gates=CompactHashCheck=true", "--compact-hash-check-time=200ms"};
+    String[] gate = {"--compact-hash-check-time=200ms"};
     startAllAndDamageOne(gate);
     start(DAMAGED, gate);
     kv(DAMAGED).put(put("more"));
