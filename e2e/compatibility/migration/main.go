@@ -69,7 +69,7 @@ func (t *tools) run(revisions int, random *rand.Rand) error {
 	}{
 		{"a file that was altered or cut is refused, and nothing is left", func() error { return t.refusals(first) }},
 		{"etcd -> three members -> etcd", func() error { return t.roundTrip(source, first) }},
-		{"revision bumped on both sides", func() error { return t.bumped(first) }},
+		{"revisions skipped by default", func() error { return t.bumped(first) }},
 		{"a live etcd, mirrored behind a snapshot", func() error { return t.mirrored(source) }},
 		{"bare data file", func() error { return t.bare(source) }},
 	}
@@ -106,6 +106,8 @@ func (t *tools) save(c *local.Cluster, file string) error {
 	return err
 }
 
+const keepRevisions = "--bump-revision=0"
+
 // restored makes data directories from a snapshot, by etcdutl or by the server's import, and starts the cluster.
 func (t *tools) restored(program, name, file string, members int, more ...string) (*local.Cluster, error) {
 	c, err := local.New(program, filepath.Join(t.dir, name), members)
@@ -131,7 +133,7 @@ func (t *tools) roundTrip(source *local.Cluster, first string) error {
 	if err != nil {
 		return fmt.Errorf("etcd: %w", err)
 	}
-	middle, err := t.restored(t.server, "middle", first, 3)
+	middle, err := t.restored(t.server, "middle", first, 3, keepRevisions)
 	if err != nil {
 		return err
 	}
@@ -226,22 +228,29 @@ func (t *tools) savedUnderLoad(c *local.Cluster) error {
 	})
 }
 
+// bumped imports a snapshot with default options, and has etcd continue from what Kvorum has made of it.
 func (t *tools) bumped(file string) error {
-	more := []string{"--bump-revision", "1000000", "--mark-compacted"}
-	there, err := t.restored(t.etcd, "bumped-etcd", file, 1, more...)
-	if err != nil {
-		return err
-	}
-	defer there.StopAll()
-	here, err := t.restored(t.server, "bumped", file, 1, more...)
+	here, err := t.restored(t.server, "bumped", file, 1)
 	if err != nil {
 		return err
 	}
 	defer here.StopAll()
-	at, err := revision(there, there.Members[0])
+	at, err := revision(here, here.Members[0])
 	if err != nil {
 		return err
 	}
+	if at < 1_000_000_000 {
+		return fmt.Errorf("the imported cluster has skipped no revisions, and is at %d", at)
+	}
+	saved := filepath.Join(t.dir, "bumped.db")
+	if err := t.save(here, saved); err != nil {
+		return err
+	}
+	there, err := t.restored(t.etcd, "bumped-etcd", saved, 1)
+	if err != nil {
+		return err
+	}
+	defer there.StopAll()
 	// Both go on from the same revision. (At the compacted one itself this etcd answers from memory.)
 	for _, c := range []*local.Cluster{there, here} {
 		if err := putAfter(c, at); err != nil {
@@ -268,7 +277,7 @@ func (t *tools) bare(source *local.Cluster) error {
 	if out, err := command(t.server, "import", file, "--data-dir", filepath.Join(t.dir, "no-digest")); err == nil || !strings.Contains(out, "--skip-hash-check") {
 		return fmt.Errorf("a bare file was taken without being asked for: %s", out)
 	}
-	c, err := t.restored(t.server, "bare", file, 1, "--skip-hash-check")
+	c, err := t.restored(t.server, "bare", file, 1, "--skip-hash-check", keepRevisions)
 	if err != nil {
 		return err
 	}

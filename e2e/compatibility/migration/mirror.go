@@ -47,7 +47,7 @@ func (t *tools) mirrored(source *local.Cluster) error {
 		return err
 	}
 	defer endLease()
-	target, err := t.restored(t.server, "mirrored", file, 1)
+	target, err := t.restored(t.server, "mirrored", file, 1, keepRevisions)
 	if err != nil {
 		return err
 	}

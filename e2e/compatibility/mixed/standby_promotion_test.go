@@ -185,7 +185,7 @@ func TestStandbyPromotedByForceIssuesLargerFencingTokensAndWarns(t *testing.T) {
 	if token <= lost {
 		t.Errorf("the fencing token %d follows %d", token, lost)
 	}
-	if response := <-watch; response.CompactRevision != skipped+3 {
+	if response := <-watch; response.CompactRevision < skipped || response.CompactRevision >= token {
 		t.Errorf("a watcher was not told to list again: %+v", response)
 	}
 }

@@ -20,7 +20,7 @@ import (
 
 const readOnlyStandby = "this cluster is a read-only standby"
 
-// skipped is the number of revisions that a forced promotion skips.
+// skipped is less than the number of revisions that a forced promotion skips.
 const skipped = 1_000_000_000
 
 // put returns the revision of the write.

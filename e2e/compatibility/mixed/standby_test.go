@@ -200,7 +200,10 @@ func TestStandbyOfKvorumFailsOverAndBack(t *testing.T) {
 		t.Fatal("the lease has expired on the standby")
 	}
 	commandPrints(t, p, "promoted at revision 4", "promote", "--force")
-	eventually(t, p, "the lease's expiry", func() bool { return revisionOf(t, reader) == skipped+5 })
+	eventually(t, p, "the lease's expiry", func() bool {
+		got, err := reader.Get(t.Context(), "leased")
+		return err == nil && got.Count == 0 && got.Header.Revision > skipped
+	})
 	etcdctl(t, p, "put", "only", "here")
 
 	t.Log("a cluster with other writes cannot become the standby")

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
@@ -83,7 +84,7 @@ func standby(w *world) error {
 		func() error { return primary.statusShows("StandbyInSync", "Stalled") },
 		func() error {
 			out, err := w.plugin("-n", primary.namespace, "promote", primary.name, "--force")
-			if err == nil && !(strings.Contains(out, "skipped 1000000000 revisions") && strings.Contains(out, "may be lost")) {
+			if err == nil && !(regexp.MustCompile(`skipped \d{13} revisions`).MatchString(out) && strings.Contains(out, "may be lost")) {
 				err = fmt.Errorf("the forced promotion printed %q", out)
 			}
 			return err

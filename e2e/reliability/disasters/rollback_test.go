@@ -111,8 +111,20 @@ func (w *world) restoreSource() {
 		restore(n)
 	}
 	w.must(s.start(s.nodes...))
-	w.resume(lost.Fork(revision, bump), users)
+	w.resume(lost.Fork(revision, w.skippedAfter(revision, bump)), users)
 	w.meetChangedSource(lost)
+}
+
+// skippedAfter returns how far the restored primary has jumped. It has compacted there, so a watch from before tells.
+func (w *world) skippedAfter(revision, bump int64) int64 {
+	if bump == 0 {
+		return 0
+	}
+	first := read(w, func(ctx context.Context) (int64, error) {
+		response := <-w.primary.Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithRev(revision))
+		return response.CompactRevision, until(response.CompactRevision > revision, response)
+	})
+	return first - revision
 }
 
 func (w *world) saveEtcdSnapshot() (restore func(*node)) {

@@ -66,7 +66,6 @@ type result struct {
 	FromRevision   int64
 	Previous       string
 	Seconds        float64
-	Revision       int64
 	RestoredAt     int64 `json:"restoredRevision"`
 	CheckedBytes   int64 `json:"bytes"`
 	PreviousSha256 string

@@ -27,7 +27,7 @@ final class AlarmGate implements Gate {
     return switch (kind) {
       case PUT, TXN, DELETE_RANGE, COMPACTION, LEASE_GRANT, LEASE_REVOKE, LEASE_EXPIRIES, PUT_WITH_LEASE -> true;
       case STANDBY -> addsData(kind, request) || request.getStandby().hasCompact() || request.getStandby().hasCommitSeed();
-      case LEASE_CHECKPOINT, ALARM, CLUSTER_VERSION_SET, MEMBER_ATTRIBUTES_SET, DOWNGRADE_SET, FEATURE_LEVEL_SET, QUOTA_CHANGE, AUTH, UNKNOWN -> false;
+      case LEASE_CHECKPOINT, ALARM, CLUSTER_VERSION_SET, MEMBER_ATTRIBUTES_SET, DOWNGRADE_SET, FEATURE_LEVEL_SET, SKIP_REVISIONS, QUOTA_CHANGE, AUTH, UNKNOWN -> false;
     };
   }
 
@@ -37,7 +37,7 @@ final class AlarmGate implements Gate {
       case STANDBY -> request.getStandby().hasChanges() || request.getStandby().hasSeedRows();
       case TXN -> PutCost.of(request.getTxn()) > 0;
       case DELETE_RANGE, COMPACTION, LEASE_REVOKE, LEASE_EXPIRIES, LEASE_CHECKPOINT, ALARM, CLUSTER_VERSION_SET, MEMBER_ATTRIBUTES_SET, DOWNGRADE_SET, FEATURE_LEVEL_SET,
-          QUOTA_CHANGE, AUTH, UNKNOWN ->
+          SKIP_REVISIONS, QUOTA_CHANGE, AUTH, UNKNOWN ->
           false;
     };
   }

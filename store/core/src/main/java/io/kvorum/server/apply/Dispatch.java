@@ -20,9 +20,12 @@ final class Dispatch {
   private final MemberState members;
   private final AuthRules auth;
   private final StandbyApplier standby;
+  private final RevisionSkip skip;
   private final Writes writes;
 
-  Dispatch(List<Gate> gates, KeyApplier keys, LeaseApplier leases, Quotas quotas, Alarms alarms, MemberState members, AuthRules auth, StandbyApplier standby, Writes writes) {
+  Dispatch(List<Gate> gates, KeyApplier keys, LeaseApplier leases, Quotas quotas, Alarms alarms, MemberState members, AuthRules auth, StandbyApplier standby, RevisionSkip skip,
+      Writes writes) {
+    this.skip = skip;
     this.standby = standby;
     this.gates = gates;
     this.keys = keys;
@@ -73,6 +76,10 @@ final class Dispatch {
         yield done(heard);
       }
       case FEATURE_LEVEL_SET -> featureLevel(index, request.getFeatureLevelSet(), heard);
+      case SKIP_REVISIONS -> {
+        skip.apply(request.getSkipRevisionsMillis());
+        yield done(heard);
+      }
       case STANDBY -> standby.apply(index, request.getStandby());
       case QUOTA_CHANGE -> quotas.apply(index, request.getQuotaChange());
       case AUTH -> auth(index, request, heard);

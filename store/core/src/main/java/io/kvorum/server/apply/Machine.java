@@ -37,9 +37,6 @@ import java.util.concurrent.CompletableFuture;
 public final class Machine implements StateMachine {
   private static final long CHECKPOINT_LOG_BYTES = 64L << 20;
 
-  /** A cluster that has lost writes skips so many revisions. Using them up takes a day at more than 11,000 writes a second. */
-  public static final long SKIPPED_REVISIONS = 1_000_000_000;
-
   /** When the responses of a batch take more heap than this, the batch ends early so that they can be sent. */
   private static final long OUTCOME_BYTES_MAX = 4L << 20;
 
@@ -87,6 +84,7 @@ public final class Machine implements StateMachine {
   private final Quotas quotas;
   private final Dispatch dispatch;
   private final StandbyApplier standby;
+  private final RevisionSkip skip;
   private final ApplyMeter meter;
   private final RevisionTimes times = new RevisionTimes();
   private List<Outcome> outcomes = new ArrayList<>();
@@ -121,6 +119,7 @@ public final class Machine implements StateMachine {
     this.writes = new Writes(parts.store(), parts.leases());
     this.quotas = new Quotas(writes, parts.members());
     this.standby = new StandbyApplier(parts, writes);
+    this.skip = new RevisionSkip(writes, parts);
     this.dispatch =
         new Dispatch(
             List.of(new AlarmGate(parts.alarms()), new AuthGate(parts.auth(), parts.leases()), new StandbyGate(parts.standby())),
@@ -131,6 +130,7 @@ public final class Machine implements StateMachine {
             parts.members(),
             parts.auth(),
             standby,
+            skip,
             writes);
     restore();
   }
@@ -150,6 +150,7 @@ public final class Machine implements StateMachine {
       part.restore(state);
     }
     quotas.restore(state);
+    skip.restore(state);
     parts.leases().rebuildAttachments(parts.store());
     writes.reset();
     times.moveTo(writes.revision());
@@ -286,15 +287,16 @@ public final class Machine implements StateMachine {
     return parts.leases().serializeWith(save(parts.allButLeases()));
   }
 
-  /**
-   * Skips revisions and compacts the history, as a restore does. Only before consensus starts. A standby keeps the revisions of its source, which has the lost writes.
-   */
-  public void skipRevisions() {
-    if (!parts.standby().get().getActive()) {
-      new SourceRowWriter(writes, parts.leases()).skipTo(writes.revision() + SKIPPED_REVISIONS);
-      times.moveTo(writes.revision());
-      endBatch(appliedIndex);
-    }
+  /** Skips revisions and compacts the history, as a restore does. Only before consensus starts. */
+  public void skipRevisions(long nowMillis) {
+    skip.force(nowMillis);
+    times.moveTo(writes.revision());
+    endBatch(appliedIndex);
+  }
+
+  /** Whether the cluster was restored or imported, and has not skipped revisions yet. Any thread. */
+  public boolean isSkipDue() {
+    return skip.isDue();
   }
 
   /** The newest revision. Raft thread. */
@@ -318,6 +320,7 @@ public final class Machine implements StateMachine {
   private MachineState save(List<MachinePart> saved) {
     MachineState.Builder state = MachineState.newBuilder();
     quotas.save(state);
+    skip.save(state);
     for (MachinePart part : saved) {
       part.save(state);
     }

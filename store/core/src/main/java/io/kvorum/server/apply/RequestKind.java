@@ -20,6 +20,8 @@ public enum RequestKind {
   MEMBER_ATTRIBUTES_SET,
   DOWNGRADE_SET,
   FEATURE_LEVEL_SET,
+  /** The first revision of a restored or imported cluster. */
+  SKIP_REVISIONS,
   /** Something that a standby has from its source, or a change of its state. */
   STANDBY,
   QUOTA_CHANGE,
@@ -82,6 +84,9 @@ public enum RequestKind {
     }
     if (request.hasFeatureLevelSet()) {
       return FEATURE_LEVEL_SET;
+    }
+    if (request.hasSkipRevisionsMillis()) {
+      return SKIP_REVISIONS;
     }
     if (request.hasQuotaChange()) {
       return QUOTA_CHANGE;

@@ -171,13 +171,11 @@ final class SourceRowWriter {
         previousLease);
   }
 
-  /**
-   * Moves to a revision and compacts there, as a restore does. etcd's format needs a row for it.
-   */
-  void skipTo(long revision) {
+  /** Moves to a later revision. etcd's format needs a row for it. */
+  void skipTo(long revision, boolean compact) {
     SourceRow marker =
         SourceRow.newBuilder().setPair(KeyValue.newBuilder().setModRevision(revision)).build();
     stage(List.of(marker), end().toBuilder());
-    writes.jumpTo(revision, revision);
+    writes.jumpTo(revision, compact ? revision : -1);
   }
 }

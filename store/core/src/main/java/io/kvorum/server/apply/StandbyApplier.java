@@ -282,7 +282,7 @@ final class StandbyApplier {
     }
     parts.members().enterFeatureLevel(FeatureLevel.STAGED_SEEDS);
     long highest = Math.max(writes.revision(), request.getContact().getHighestRevision());
-    rows.skipTo(highest + request.getPromoteAndSkip());
+    rows.skipTo(highest + request.getPromoteAndSkip(), true);
     next.setSkippedRevisions(writes.revision() - next.getPromotedRevision());
     return true;
   }

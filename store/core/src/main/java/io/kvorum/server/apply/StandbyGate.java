@@ -24,6 +24,7 @@ public final class StandbyGate implements Gate {
           MEMBER_ATTRIBUTES_SET,
           DOWNGRADE_SET,
           FEATURE_LEVEL_SET,
+          SKIP_REVISIONS,
           QUOTA_CHANGE,
           STANDBY,
           UNKNOWN ->

@@ -99,7 +99,7 @@ public final class AuthState implements AuthRules, MetricSource {
       case ALARM -> request.getAlarm().getAction() == AlarmRequest.AlarmAction.GET ? now.user(caller) : now.admin(caller);
       case AUTH -> refusal(now, caller, request);
       // Never a client's own; the services that cause them ask for permission first.
-      case LEASE_EXPIRIES, LEASE_CHECKPOINT, CLUSTER_VERSION_SET, MEMBER_ATTRIBUTES_SET, DOWNGRADE_SET, FEATURE_LEVEL_SET, STANDBY, UNKNOWN -> null;
+      case LEASE_EXPIRIES, LEASE_CHECKPOINT, CLUSTER_VERSION_SET, MEMBER_ATTRIBUTES_SET, DOWNGRADE_SET, FEATURE_LEVEL_SET, SKIP_REVISIONS, STANDBY, UNKNOWN -> null;
     };
   }
 

@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /** Announces a started member's name and client URLs through the log; until then others see it as unstarted. */
 public final class Publisher {
@@ -20,7 +21,6 @@ public final class Publisher {
 
   private final Proposals proposals;
   private final ScheduledExecutorService timer;
-  private final CompletableFuture<Void> published = new CompletableFuture<>();
 
   public Publisher(Proposals proposals, ScheduledExecutorService timer) {
     this.proposals = proposals;
@@ -34,39 +34,38 @@ public final class Publisher {
    * @return completes when the log has it
    */
   public CompletableFuture<Void> publish(long memberId, String name, List<String> clientUrls, int featureLevel, long offeredHistoryId) {
-    attempt(
+    var request =
         ClusterMemberAttrSetRequest.newBuilder()
             .setMemberId(memberId)
             .setMemberAttributes(Attributes.newBuilder().setName(name).addAllClientUrls(clientUrls))
             .setFeatureLevel(featureLevel)
             .setOfferedHistoryId(offeredHistoryId)
-            .build());
-    return published;
+            .build();
+    return attempt(() -> LogRequest.newBuilder().setClusterMemberAttrSet(request), new CompletableFuture<>())
+        .thenRun(() -> LOG.info("published local member to cluster through raft", "local-member-id", MemberIds.hex(memberId), "local-member-attributes", name + " " + clientUrls));
   }
 
-  private void attempt(ClusterMemberAttrSetRequest request) {
+  /** Proposes this member's time for a skip of revisions that is due, with the same retries. */
+  public CompletableFuture<Void> skipRevisions() {
+    return attempt(() -> LogRequest.newBuilder().setSkipRevisionsMillis(System.currentTimeMillis()), new CompletableFuture<>());
+  }
+
+  private CompletableFuture<Void> attempt(Supplier<LogRequest.Builder> request, CompletableFuture<Void> applied) {
     proposals.propose(
-        LogRequest.newBuilder().setClusterMemberAttrSet(request),
+        request.get(),
         Completion.of(
-            _ -> {
-              LOG.info(
-                  "published local member to cluster through raft",
-                  "local-member-id",
-                  MemberIds.hex(request.getMemberId()),
-                  "local-member-attributes",
-                  request.getMemberAttributes().getName() + " " + request.getMemberAttributes().getClientUrlsList());
-              published.complete(null);
-            },
+            _ -> applied.complete(null),
             reason -> {
               if (EtcdError.SERVER_STOPPED.text().equals(reason.getStatus().getDescription())) {
                 return;
               }
               LOG.warn("failed to publish local member to cluster through raft", "error", reason.getStatus().getDescription());
               try {
-                timer.schedule(() -> attempt(request), RETRY_MILLIS, TimeUnit.MILLISECONDS);
+                timer.schedule(() -> attempt(request, applied), RETRY_MILLIS, TimeUnit.MILLISECONDS);
               } catch (RejectedExecutionException e) {
                 LOG.debug("stopping before the local member was published");
               }
             }));
+    return applied;
   }
 }

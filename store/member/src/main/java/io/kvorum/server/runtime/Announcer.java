@@ -81,17 +81,21 @@ final class Announcer {
    */
   CompletableFuture<Void> publish(String name, List<String> clientUrls) {
     var timer = member.threads().timer();
+    var publisher = new Publisher(consensus.proposals, timer);
     return consensus
         .lostData
         .mayAnnounce(() -> consensus.status().leader() != 0, member.threads().scrubber())
         .thenCompose(allowed ->
-            new Publisher(consensus.proposals, timer)
-                .publish(
-                    member.kernel().memberId(),
-                    name,
-                    clientUrls,
-                    announcedLevel(),
-                    HistoryId.forNewHistory(new SecureRandom())))
+            consensus.replica.machine().isSkipDue()
+                ? publisher.skipRevisions()
+                : CompletableFuture.completedFuture(null))
+        .thenCompose(skipped ->
+            publisher.publish(
+                member.kernel().memberId(),
+                name,
+                clientUrls,
+                announcedLevel(),
+                HistoryId.forNewHistory(new SecureRandom())))
         .thenCompose(announced -> awaitOwnMembership(consensus::status, timer))
         .thenCompose(listed -> setVersionIfAlone());
   }

@@ -208,12 +208,7 @@ public final class EtcdConversion {
 
   private void importStore(EtcdMemberState state) throws IOException {
     EtcdImport work =
-        new EtcdImport(
-            new LoggedProgress(),
-            System::nanoTime,
-            new EtcdImport.Options(true, 0),
-            auth -> auth,
-            progress);
+        new EtcdImport(new LoggedProgress(), System::nanoTime, true, auth -> auth, progress);
     try (SnapshotFile database = SnapshotFile.open(state.database())) {
       EtcdImport.Result result =
           work.run(database, state.cluster(), files.stagedStore(), state.index(), state.term());

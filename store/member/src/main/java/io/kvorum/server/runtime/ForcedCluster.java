@@ -35,7 +35,8 @@ import java.util.Random;
  * <ol>
  *   <li>Every entry of the log is applied, committed or not: what was acknowledged is among them, and which it was nobody can tell any more. An end that cannot be
  *       read, as in a copy of a running member, is dropped and reported.
- *   <li>If the member knows that writes are lost, or that they may be, it skips revisions and compacts, as a restore does. Its WAL is then set aside.
+ *   <li>A dropped voter may have had more writes, so the member skips revisions and compacts, as a restore does. It also does so if it knows that writes are lost, or
+ *       that they may be, and then sets its WAL aside.
  *   <li>The membership becomes this member alone, and the history gets a new id.
  *   <li>A checkpoint makes that durable. A crash before leaves the old cluster; one after it the new.
  *   <li>The log begins anew behind the checkpoint: its entries tell of the old members, and a member that joins and replayed them would count those. A crash
@@ -143,8 +144,8 @@ final class ForcedCluster {
     } catch (DataDirectory.RefusedException refused) {
       throw new StartException("data directory refused", refused.getMessage());
     }
-    if (losesWrites) {
-      machine.skipRevisions();
+    if (losesWrites || members.view().voters().stream().anyMatch(voter -> voter.id() != memberId)) {
+      machine.skipRevisions(System.currentTimeMillis());
     }
     members.forceSingle(historyId);
     SnapshotMeta standing = machine.checkpoint(new SnapshotMeta(index, term, members.view().membership()));

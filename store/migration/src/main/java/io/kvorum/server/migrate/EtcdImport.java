@@ -37,7 +37,7 @@ public final class EtcdImport {
 
   private final PrintStream progress;
   private final LongSupplier nanoTime;
-  private final Options options;
+  private final boolean skipHashCheck;
   private final AuthChange authChange;
   private final WorkListener work;
 
@@ -45,12 +45,6 @@ public final class EtcdImport {
   public interface AuthChange {
     ByteString apply(ByteString auth) throws IOException;
   }
-
-  /**
-   * @param skipHashCheck take a file without digest, or with another one
-   * @param bump revisions to add at the end, all before them then counting as compacted; 0 for none
-   */
-  public record Options(boolean skipHashCheck, long bump) {}
 
   /**
    * What was imported.
@@ -62,18 +56,21 @@ public final class EtcdImport {
   public record Result(
       long puts, long deletions, int leases, int users, int roles, boolean authEnabled, long revision, long compactRevision, long keys, int hash) {}
 
-  /** @param progress where to tell how far it is */
-  public EtcdImport(PrintStream progress, LongSupplier nanoTime, Options options) {
-    this(progress, nanoTime, options, auth -> auth, WorkListener.NONE);
+  /**
+   * @param progress where to tell how far it is
+   * @param skipHashCheck take a file without digest, or with another one
+   */
+  public EtcdImport(PrintStream progress, LongSupplier nanoTime, boolean skipHashCheck) {
+    this(progress, nanoTime, skipHashCheck, auth -> auth, WorkListener.NONE);
   }
 
   /** As the other constructor, with other users and roles than the snapshot's, and a listener for the progress. */
-  public EtcdImport(PrintStream progress, LongSupplier nanoTime, Options options, AuthChange authChange, WorkListener work) {
+  public EtcdImport(PrintStream progress, LongSupplier nanoTime, boolean skipHashCheck, AuthChange authChange, WorkListener work) {
     this.work = work;
     this.authChange = authChange;
     this.progress = progress;
     this.nanoTime = nanoTime;
-    this.options = options;
+    this.skipHashCheck = skipHashCheck;
   }
 
   /**
@@ -90,7 +87,7 @@ public final class EtcdImport {
   /** As the other method, for a member that continues etcd's log after the entry with this index and term. */
   public Result run(SnapshotFile file, MachineState state, Path store, long index, long term) throws IOException {
     try {
-      if (!options.skipHashCheck) {
+      if (!skipHashCheck) {
         if (!file.hasDigest()) {
           throw new RefusedFileException("no digest at its end, so this is not a snapshot; to import a bare data file, add --skip-hash-check");
         }
@@ -115,14 +112,8 @@ public final class EtcdImport {
       HistoryImport history = new HistoryImport(log, importing);
       reader.forEach(EtcdBuckets.KEY, history);
       long revision = Math.max(Math.max(FIRST_REVISION, history.lastMain()), found.compactRevision());
-      long floor = found.compactRevision();
-      if (options.bump > 0) {
-        revision += options.bump;
-        floor = revision;
-        history.mark(revision, 0);
-      }
       MachineState whole = state.toBuilder().setAuth(authChange.apply(found.auth().toByteString())).addAllLeases(found.leases()).build();
-      log.checkpoint(new RevisionLog.Manifest(index, term, revision, floor, whole.toByteArray()));
+      log.checkpoint(new RevisionLog.Manifest(index, term, revision, found.compactRevision(), whole.toByteArray()));
       importing.end();
       return history;
     }

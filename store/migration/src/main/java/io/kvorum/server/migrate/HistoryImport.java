@@ -45,7 +45,7 @@ final class HistoryImport implements RowSink {
   }
 
   /** A revision without a change. */
-  void mark(long main, int sub) {
+  private void mark(long main, int sub) {
     log.append(main, sub, NOTHING, NOTHING, false, 0);
     lastMain = main;
   }

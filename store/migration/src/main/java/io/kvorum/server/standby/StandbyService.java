@@ -18,7 +18,7 @@ import io.kvorum.protocol.v1.PromoteResponse;
 import io.kvorum.protocol.v1.StandbyGrpc;
 import io.kvorum.protocol.v1.StandbyStatusRequest;
 import io.kvorum.protocol.v1.StandbyStatusResponse;
-import io.kvorum.server.apply.Machine;
+import io.kvorum.server.apply.RevisionSkip;
 import io.kvorum.server.base.FeatureLevel;
 import io.kvorum.server.lease.LeaseService;
 import io.kvorum.server.logging.Log;
@@ -109,7 +109,10 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
           "it has not finished loading a snapshot of its source, so it has no consistent data");
     }
     if (request.getForce() && local.supports(FeatureLevel.STAGED_SEEDS)) {
-      local.propose(StandbyRequest.newBuilder().setPromoteAndSkip(Machine.SKIPPED_REVISIONS));
+      long highest =
+          Math.max(local.kernel().store().revision(), local.contact().getHighestRevision());
+      long first = RevisionSkip.target(highest, RevisionSkip.MARGIN, System.currentTimeMillis());
+      local.propose(StandbyRequest.newBuilder().setPromoteAndSkip(first - highest));
     } else if (request.getForce()) {
       local.propose(
           StandbyRequest.newBuilder().setPromote(StandbyPromotion.newBuilder().setForce(true)));

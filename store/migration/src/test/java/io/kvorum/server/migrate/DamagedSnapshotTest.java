@@ -93,7 +93,7 @@ class DamagedSnapshotTest {
   private void load(SortedMap<byte[], byte[]> rows) throws IOException {
     Path store = Files.createTempDirectory(directory, "store");
     PrintStream nowhere = new PrintStream(new ByteArrayOutputStream());
-    EtcdImport work = new EtcdImport(nowhere, System::nanoTime, new EtcdImport.Options(false, 0));
+    EtcdImport work = new EtcdImport(nowhere, System::nanoTime, false);
     try (SnapshotFile file = file(EtcdBuckets.KEY, rows)) {
       work.run(file, MachineState.getDefaultInstance(), store);
     } finally {

@@ -46,8 +46,8 @@ class EtcdImportTest {
   @TempDir Path directory;
   private final ByteArrayOutputStream told = new ByteArrayOutputStream();
 
-  private EtcdImport.Result load(Path file, boolean skipHashCheck, long bump) throws IOException {
-    EtcdImport work = new EtcdImport(new PrintStream(told, true, UTF_8), System::nanoTime, new EtcdImport.Options(skipHashCheck, bump));
+  private EtcdImport.Result load(Path file, boolean skipHashCheck) throws IOException {
+    EtcdImport work = new EtcdImport(new PrintStream(told, true, UTF_8), System::nanoTime, skipHashCheck);
     try (SnapshotFile source = SnapshotFile.open(file)) {
       return work.run(source, MachineState.newBuilder().setClusterId(9).build(), directory.resolve("imported"));
     }
@@ -98,7 +98,7 @@ class EtcdImportTest {
   /** The hashes are etcd's. */
   @Test
   void a_known_history() throws IOException {
-    EtcdImport.Result result = load(file(history(), meta()), false, 0);
+    EtcdImport.Result result = load(file(history(), meta()), false);
     assertThat(result).isEqualTo(new EtcdImport.Result(4, 1, 0, 0, 0, false, 5, -1, 2, (int) 3831197733L));
     try (MvccStore store = imported()) {
       assertThat(hash(store, 4)).isEqualTo(4073892351L);
@@ -111,7 +111,7 @@ class EtcdImportTest {
   /** etcd would do the compaction at its next start: only the mark of the accepted one is there, and no row has gone yet. */
   @Test
   void a_compaction_that_was_under_way_counts_as_done() throws IOException {
-    EtcdImport.Result result = load(file(history(), meta("scheduledCompactRev=4")), false, 0);
+    EtcdImport.Result result = load(file(history(), meta("scheduledCompactRev=4")), false);
     assertThat(result.compactRevision()).isEqualTo(4);
     try (MvccStore store = imported()) {
       assertThat(hash(store, 0)).isEqualTo(106768027L);
@@ -121,7 +121,7 @@ class EtcdImportTest {
 
   @Test
   void the_marks_tell_the_revision_when_no_row_is_left() throws IOException {
-    assertThat(load(file(rows(), meta("scheduledCompactRev=50", "finishedCompactRev=50")), false, 0).revision()).isEqualTo(50);
+    assertThat(load(file(rows(), meta("scheduledCompactRev=50", "finishedCompactRev=50")), false).revision()).isEqualTo(50);
     try (MvccStore store = imported()) {
       put(store, "next", 1);
       assertThat(store.revision()).isEqualTo(51);
@@ -131,28 +131,26 @@ class EtcdImportTest {
   @Test
   void the_bucket_meta_alone_is_an_empty_store() throws IOException {
     Path file = Exported.buckets(directory.resolve("file.db"), List.of(Bucket.of("meta", rows())));
-    assertThat(load(file, false, 0)).isEqualTo(new EtcdImport.Result(0, 0, 0, 0, 0, false, 1, -1, 0, 1084519789));
+    assertThat(load(file, false)).isEqualTo(new EtcdImport.Result(0, 0, 0, 0, 0, false, 1, -1, 0, 1084519789));
   }
 
   /** As etcdutl does it: one row without a pair, at which the whole history is compacted. */
   @Test
   void a_bump_hides_all_former_revisions() throws IOException {
-    EtcdImport.Result result = load(file(history(), meta()), false, 1_000_000_000);
-    assertThat(result.revision()).isEqualTo(1_000_000_005L);
-    assertThat(result.compactRevision()).isEqualTo(1_000_000_005L);
-    assertThat(result.keys()).isEqualTo(2);
-
-    // The same file as if etcdutl had bumped it.
     SortedMap<byte[], byte[]> bumped = history();
     bumped.put(revision(1_000_000_005L, 0, false), new byte[0]);
     Path other = file(bumped, meta("scheduledCompactRev=1000000005"));
+    EtcdImport.Result result = load(other, false);
+    assertThat(result.revision()).isEqualTo(1_000_000_005L);
+    assertThat(result.compactRevision()).isEqualTo(1_000_000_005L);
+    assertThat(result.keys()).isEqualTo(2);
     try (MvccStore store = imported()) {
       assertThat(keys(store)).containsExactly("a", "c");
       put(store, "a", 3);
       assertThat(store.revision()).isEqualTo(1_000_000_006L);
     }
     remove(directory.resolve("imported"));
-    assertThat(load(other, false, 0)).isEqualTo(result);
+    assertThat(load(other, false)).isEqualTo(result);
     try (MvccStore store = imported()) {
       assertThat(keys(store)).containsExactly("a", "c");
       store.defragment().join();
@@ -211,7 +209,7 @@ class EtcdImportTest {
         hashes.add(hash(store, at));
       }
     }
-    EtcdImport.Result result = load(file, false, 0);
+    EtcdImport.Result result = load(file, false);
     assertThat(result.compactRevision()).isEqualTo(floor);
     assertThat(result.authEnabled()).isTrue();
     try (MvccStore store = imported()) {
@@ -264,7 +262,7 @@ class EtcdImportTest {
   }
 
   private void refused(Path file, boolean skipHashCheck, String why) {
-    assertThatThrownBy(() -> load(file, skipHashCheck, 0)).isInstanceOf(RefusedFileException.class).hasMessageContaining(why);
+    assertThatThrownBy(() -> load(file, skipHashCheck)).isInstanceOf(RefusedFileException.class).hasMessageContaining(why);
   }
 
   @Test
@@ -299,7 +297,7 @@ class EtcdImportTest {
       bytes.setLength(3 * 4_096);
     }
     refused(file, false, "--skip-hash-check");
-    assertThat(load(file, true, 0).revision()).isEqualTo(5);
+    assertThat(load(file, true).revision()).isEqualTo(5);
   }
 
   @Test
@@ -323,7 +321,7 @@ class EtcdImportTest {
     try (InputStream in = new GZIPInputStream(EtcdImportTest.class.getResourceAsStream("etcd-3.7.db.gz"))) {
       Files.copy(in, file);
     }
-    EtcdImport.Result result = load(file, false, 0);
+    EtcdImport.Result result = load(file, false);
     assertThat(result).isEqualTo(new EtcdImport.Result(5, 1, 1, 2, 1, true, 7, 4, 3, (int) 3964707801L));
     try (MvccStore store = imported()) {
       assertThat(keys(store)).containsExactly("a", "c", "d");

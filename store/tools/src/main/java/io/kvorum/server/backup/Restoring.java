@@ -57,7 +57,6 @@ public final class Restoring {
 
   private static final long FIRST_INDEX = 1;
   private static final long FIRST_TERM = 1;
-  private static final byte[] NOTHING = new byte[0];
 
   private final Repository repository;
   private final Chain chain;
@@ -302,21 +301,13 @@ public final class Restoring {
    *
    * @param store where it was restored
    * @param origin of the restored history; the new history gets its own id when its first member starts
-   * @param bump revisions to move on
-   * @param markCompacted whether all before that counts as compacted, so that watchers of the old cluster notice
-   * @return the revision that it begins with
+   * @param due what its first start does to the revisions
    */
-  public static long found(Path store, Restored restored, Genesis genesis, long origin, long bump, boolean markCompacted) throws IOException {
-    MachineState state = newIdentity(restored.state(), genesis).toBuilder().setHistoryOrigin(origin).build();
-    long revision = restored.revision() + bump;
+  public static void found(Path store, Restored restored, Genesis genesis, long origin, MachineState due) throws IOException {
+    MachineState state = newIdentity(restored.state(), genesis).toBuilder().setHistoryOrigin(origin).mergeFrom(due).build();
     try (RevisionLog log = SegmentedRevisionLog.open(store, MvccOptions.DEFAULT)) {
-      if (bump > 0) {
-        log.append(revision, 0, NOTHING, NOTHING, false, 0);
-      }
-      long floor = markCompacted ? revision : log.manifest().compactRevision();
-      log.checkpoint(new RevisionLog.Manifest(FIRST_INDEX, FIRST_TERM, revision, floor, state.toByteArray()));
+      log.checkpoint(new RevisionLog.Manifest(FIRST_INDEX, FIRST_TERM, restored.revision(), log.manifest().compactRevision(), state.toByteArray()));
     }
-    return revision;
   }
 
   /** Leases, users, roles, quotas and alarms stay; an alarm is the new member's of the same name, or the first one's. Members, versions and the place in the log are the new cluster's. */

@@ -23,7 +23,7 @@ public final class PromoteCommand extends ClientCommand {
   @Option(
       names = "--force",
       description =
-          "do not ask the source; writes that the standby has not received are lost, and a billion"
+          "do not ask the source; writes that the standby has not received are lost, and their"
               + " revisions are skipped")
   private boolean force;
 

@@ -58,11 +58,7 @@ public final class ImportCommand implements Callable<Integer> {
   @Option(names = "--skip-hash-check", description = "accept a file whose integrity hash is wrong or missing, such as member/snap/db of a cleanly stopped etcd")
   private boolean skipHashCheck;
 
-  @Option(names = {"--bump-revision", "--revision-bump"}, paramLabel = "N", defaultValue = "0", description = "number of revisions to skip, so that watchers of the old cluster notice the change; needs --mark-compacted")
-  private long bumpRevision;
-
-  @Option(names = "--mark-compacted", description = "treat all revisions before the skipped ones as compacted; needs --bump-revision")
-  private boolean markCompacted;
+  @Mixin private RevisionOptions revisions;
 
   @Option(names = "--root-password-file", paramLabel = "FILE", description = "file with a new password for the user root, if the snapshot has this user (default: keep the password)")
   private Path rootPasswordFile;
@@ -90,12 +86,10 @@ public final class ImportCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, DataDirectory.RefusedException, BootstrapException {
-    if (bumpRevision < 0 || bumpRevision > 0 != markCompacted) {
-      err.println("import: --bump-revision (above 0) and --mark-compacted must be given together");
-      return 2;
-    }
     ServerConfig config;
+    MachineState due;
     try {
+      due = revisions.due(false);
       config = member.config();
     } catch (IllegalArgumentException refused) {
       err.println("import: " + refused.getMessage());
@@ -116,12 +110,12 @@ public final class ImportCommand implements Callable<Integer> {
       err.println("import: " + wrong.get());
       return 1;
     }
-    MachineState.Builder state = MachineState.newBuilder();
+    MachineState.Builder state = due.toBuilder();
     new Members(genesis).save(state);
     EtcdImport.AuthChange authChange = authChange(genesis);
     try (ProgressPorts ports = ProgressPorts.ofCommand(Activity.RESTORING, environment);
         StagedDirectory staged = StagedDirectory.create(config.dataDir())) {
-      EtcdImport work = new EtcdImport(err, System::nanoTime, new EtcdImport.Options(skipHashCheck, bumpRevision), authChange, ports.progress());
+      EtcdImport work = new EtcdImport(err, System::nanoTime, skipHashCheck, authChange, ports.progress());
       Path copy = staged.received().resolve("snapshot.db");
       if (remote) {
         download(copy, config.dataDir(), ports.progress());
@@ -143,6 +137,7 @@ public final class ImportCommand implements Callable<Integer> {
       Files.deleteIfExists(copy);
       staged.finish(genesis.withInitialState(InitialState.digest(staged.store(), result.hash())));
       tell(result, config, genesis);
+      err.println("import: " + RevisionOptions.describe(due));
       return 0;
     } catch (RefusedFileException | BackupException | IllegalArgumentException refused) {
       boolean examine = remote && !(refused instanceof BackupException);

@@ -6,7 +6,6 @@ import io.kvorum.client.LimitedInput;
 import io.kvorum.client.PointInTime;
 import io.kvorum.files.CheckedFiles;
 import io.kvorum.protocol.internal.MachineState;
-import io.kvorum.server.apply.Machine;
 import io.kvorum.server.auth.RootPassword;
 import io.kvorum.server.backup.DiskFullErrors;
 import io.kvorum.server.backup.ForkCheck;
@@ -15,7 +14,6 @@ import io.kvorum.server.backup.RepositoryCommand;
 import io.kvorum.server.backup.Restoring;
 import io.kvorum.server.backup.Selection;
 import io.kvorum.server.backup.TimeCheck;
-import io.kvorum.server.backup.repository.PublishedBackup;
 import io.kvorum.server.backup.repository.Repository;
 import io.kvorum.server.backup.repository.Target;
 import io.kvorum.server.base.TextFile;
@@ -31,7 +29,6 @@ import io.kvorum.server.runtime.directory.StagedDirectory;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
-import java.util.Collection;
 import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -48,8 +45,6 @@ import picocli.CommandLine.Option;
       "Run it for each member of the new cluster with the same arguments except --name and --initial-advertise-peer-urls, or run it for one member and let the others join."
     })
 public final class RestoreCommand extends RepositoryCommand {
-  private static final long DEFAULT_BUMP = Machine.SKIPPED_REVISIONS;
-
   private static final String NOTE = "restored";
 
   @Option(names = "--id", paramLabel = "NAME", description = "the backup to restore; the backups that it depends on are read too")
@@ -67,15 +62,7 @@ public final class RestoreCommand extends RepositoryCommand {
   @Option(names = "--time", paramLabel = "TIME", description = "restore the state as of this time on the leader's clock: " + PointInTime.FORMS)
   private String time;
 
-  @Option(
-      names = {"--bump-revision", "--revision-bump"}, paramLabel = "N", defaultValue = "" + DEFAULT_BUMP,
-      description = "number of revisions to skip, so that no client mistakes a new revision for one it has already seen (default: ${DEFAULT-VALUE})")
-  private long bump;
-
-  @Option(
-      names = "--mark-compacted", defaultValue = "true", arity = "0..1", fallbackValue = "true",
-      description = "treat all restored revisions as compacted, so that watchers of the old cluster notice the change (default: ${DEFAULT-VALUE})")
-  private boolean markCompacted;
+  @Mixin private RevisionOptions revisions;
 
   @Mixin private NewMemberOptions member;
 
@@ -97,16 +84,14 @@ public final class RestoreCommand extends RepositoryCommand {
 
   @Override
   protected JsonObject run() throws IOException {
-    if (bump < 0) {
-      throw new IllegalArgumentException("--bump-revision must not be negative");
-    }
+    MachineState due = revisions.due(true);
     id = destination.backupId(id, latest);
     ServerConfig config = member.config();
     walDir = walDir == null ? config.walDir() : walDir;
     try {
       Genesis genesis = NewMemberOptions.genesis(config);
-      JsonObject done = done(config.dataDir(), genesis);
-      return done != null ? done : restore(config.dataDir(), genesis);
+      JsonObject done = done(config.dataDir(), asked(genesis, due));
+      return done != null ? done : restore(config.dataDir(), genesis, due);
     } catch (BootstrapException wrong) {
       throw new IllegalArgumentException(wrong.getMessage());
     } catch (DataDirectory.RefusedException refused) {
@@ -115,27 +100,27 @@ public final class RestoreCommand extends RepositoryCommand {
   }
 
   /** What is asked for, to tell whether it has been done. */
-  private String asked(Genesis genesis) {
+  private String asked(Genesis genesis, MachineState due) {
     return String.join(
         " ", MemberIds.hex(genesis.clusterId()), MemberIds.hex(genesis.memberId()), id != null ? id : cluster == null ? "latest" : "latest/" + cluster, Long.toString(revision), time == null ? "-" : time,
-        Long.toString(bump), Boolean.toString(markCompacted));
+        Long.toString(due.getDueBump()), Boolean.toString(due.getDueCompaction()));
   }
 
   /** The result of the run that did just this; null when there was none. */
-  private JsonObject done(Path dataDir, Genesis genesis) throws IOException {
+  private JsonObject done(Path dataDir, String asked) throws IOException {
     Path note = dataDir.resolve("member").resolve(NOTE);
     if (!CheckedFiles.exists(note)) {
       return null;
     }
     String[] lines = LimitedInput.readString(note, LimitedInput.TEXT_BYTES_MAX).split("\n", 2);
-    if (lines.length < 2 || !lines[0].equals(asked(genesis))) {
+    if (lines.length < 2 || !lines[0].equals(asked)) {
       return null;
     }
     err.println("restore: " + dataDir + " was already restored with these options; nothing was done");
     return JsonParser.parseString(lines[1]).getAsJsonObject();
   }
 
-  private JsonObject restore(Path dataDir, Genesis genesis) throws IOException, DataDirectory.RefusedException {
+  private JsonObject restore(Path dataDir, Genesis genesis, MachineState due) throws IOException, DataDirectory.RefusedException {
     if (walDir != null && CheckedFiles.isDirectory(walDir) && Directories.hasVisibleFiles(walDir)) {
       throw new DataDirectory.RefusedException("--wal-dir " + walDir + " is not empty");
     }
@@ -153,13 +138,13 @@ public final class RestoreCommand extends RepositoryCommand {
         if (id == null) {
           ForkCheck.run(repository, selection, restored.index(), err);
         }
-        long begins = Restoring.found(staged.store(), withRootPassword(restored, genesis), genesis, selection.history().origin(), bumpPast(selection.history().backups(), restored.revision()), markCompacted);
-        JsonObject json = json(selection.chain().last().id(), restored, begins, genesis);
+        Restoring.found(staged.store(), withRootPassword(restored, genesis), genesis, selection.history().origin(), due);
+        JsonObject json = json(selection.chain().last().id(), restored, genesis);
         json.addProperty("unreadableManifests", selection.unreadableManifests());
         checked.warning().ifPresent(warning -> json.addProperty("timeWarning", warning));
-        staged.note(NOTE, asked(genesis) + "\n" + json);
+        staged.note(NOTE, asked(genesis, due) + "\n" + json);
         staged.finish(genesis.withInitialState(InitialState.digest(staged.store(), restored.hash().hash())));
-        tell(dataDir, json);
+        tell(dataDir, json, due);
         checked.warning().ifPresent(warning -> err.println("restore: warning: " + warning));
         return json;
       } catch (IOException failed) {
@@ -178,11 +163,10 @@ public final class RestoreCommand extends RepositoryCommand {
     return new Restoring.Restored(restored.revision(), restored.hash(), restored.index(), restored.compared(), changed);
   }
 
-  private static JsonObject json(String backup, Restoring.Restored restored, long begins, Genesis genesis) {
+  private static JsonObject json(String backup, Restoring.Restored restored, Genesis genesis) {
     JsonObject json = new JsonObject();
     json.addProperty("id", backup);
     json.addProperty("restoredRevision", restored.revision());
-    json.addProperty("revision", begins);
     json.addProperty("contentHash", Integer.toUnsignedLong(restored.hash().hash()));
     json.addProperty("contentHashRevision", restored.hash().hashRevision());
     json.addProperty("contentHashCompared", restored.compared());
@@ -191,16 +175,9 @@ public final class RestoreCommand extends RepositoryCommand {
     return json;
   }
 
-  private void tell(Path dataDir, JsonObject json) {
+  private void tell(Path dataDir, JsonObject json, MachineState due) {
     err.printf(
-        "restored revision %s of backup %s into %s: member %s of cluster %s, which begins at revision %s%n", json.get("restoredRevision"), json.get("id").getAsString(), dataDir,
-        json.get("memberID").getAsString(), json.get("clusterID").getAsString(), json.get("revision"));
-  }
-
-  /** A forced promotion after the restored point has used up the bump. It grows in whole steps, so that members agree although backups are added between their restores. */
-  private long bumpPast(Collection<PublishedBackup> history, long restored) {
-    long highest = history.stream().mapToLong(backup -> backup.manifest().span().toRevision()).max().orElse(restored);
-    long missing = highest + DEFAULT_BUMP / 2 - (restored + bump);
-    return bump < DEFAULT_BUMP || missing <= 0 ? bump : bump + Math.ceilDiv(missing, DEFAULT_BUMP) * DEFAULT_BUMP;
+        "restored revision %s of backup %s into %s: member %s of cluster %s; %s%n", json.get("restoredRevision"), json.get("id").getAsString(), dataDir,
+        json.get("memberID").getAsString(), json.get("clusterID").getAsString(), RevisionOptions.describe(due));
   }
 }

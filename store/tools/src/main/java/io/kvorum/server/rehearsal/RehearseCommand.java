@@ -304,7 +304,7 @@ public final class RehearseCommand extends ClientCommand {
       long began = System.nanoTime();
       Path store = Files.createDirectory(work.directory().resolve("store"));
       EtcdImport.Result ours =
-          new EtcdImport(shell.err(), System::nanoTime, new EtcdImport.Options(true, 0))
+          new EtcdImport(shell.err(), System::nanoTime, true)
               .run(snapshot.file(), MachineState.getDefaultInstance(), store);
       double seconds = (System.nanoTime() - began) / 1e9;
       require(

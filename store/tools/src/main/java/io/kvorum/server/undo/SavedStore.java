@@ -183,7 +183,7 @@ final class SavedStore implements AutoCloseable {
       if (!file.hasDigest()) {
         err.println("warning: the snapshot has no checksum, so it may be damaged");
       }
-      new EtcdImport(err, System::nanoTime, new EtcdImport.Options(!file.hasDigest(), 0))
+      new EtcdImport(err, System::nanoTime, !file.hasDigest())
           .run(file, MachineState.getDefaultInstance(), directory.resolve("store"));
     }
     own = false;

@@ -203,7 +203,6 @@ class BackupCommandsTest {
     Path data = temp.resolve("restored");
     String[] restore = {"restore", "--latest", "--data-dir=" + data, "--initial-cluster-token=other", "--name=n", "--initial-cluster=n=http://localhost:2380"};
     JsonObject restored = world.run(0, restore);
-    assertThat(restored.get("revision").getAsLong()).isEqualTo(restored.get("restoredRevision").getAsLong() + 1_000_000_000L);
     assertThat(world.run(0, restore)).as("the same again changes nothing").isEqualTo(restored);
     assertThat(world.run(1, "restore", "--latest", "--data-dir=" + data).get("message").getAsString()).contains("is not empty");
     try (LoneMember member = new LoneMember(data)) {
@@ -217,6 +216,7 @@ class BackupCommandsTest {
       assertThat(members.getHeader().getClusterId()).isNotEqualTo(clusterId);
       assertThat(HexFormat.of().toHexDigits(members.getHeader().getClusterId())).endsWith(restored.get("clusterID").getAsString());
       assertThat(members.getMembersCount()).isOne();
+      assertThat(lease.getHeader().getRevision()).isGreaterThan(restored.get("restoredRevision").getAsLong() + 1_000_000_000L);
       AlarmResponse alarms = MaintenanceGrpc.newBlockingStub(member.channel).withInterceptors(root).alarm(AlarmRequest.getDefaultInstance());
       assertThat(alarms.getAlarms(0).getMemberID()).isEqualTo(members.getMembers(0).getID());
       assertThat(alarms.getAlarms(0).getAlarm()).isEqualTo(AlarmType.NOSPACE);

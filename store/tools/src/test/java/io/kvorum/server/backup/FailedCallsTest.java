@@ -16,6 +16,7 @@ import io.kvorum.mvcc.MvccOptions;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.ReadView;
 import io.kvorum.mvcc.store.VersionedStore;
+import io.kvorum.protocol.internal.MachineState;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.BackupManifest.Type;
@@ -215,7 +216,8 @@ class FailedCallsTest {
             var restored =
                 new Restoring(repository, selection.chain(), selection.target(), QUIET)
                     .run(staged.store(), staged.received());
-            Restoring.found(staged.store(), restored, genesis, 1, 0, false);
+            Restoring.found(
+                staged.store(), restored, genesis, 1, MachineState.getDefaultInstance());
             staged.finish(genesis);
           }
         },

@@ -212,7 +212,7 @@ class MirrorTest {
     put("k001", "later", 0);
     put("k100", "later", 55);
     PrintStream nowhere = new PrintStream(OutputStream.nullOutputStream());
-    assertThat(new CommandLine(new ImportCommand(nowhere, nowhere, Map.of())).execute(file.toString(), "--data-dir", temp.resolve("target").toString(), "--name", "m0")).isZero();
+    assertThat(new CommandLine(new ImportCommand(nowhere, nowhere, Map.of())).execute(file.toString(), "--bump-revision=0", "--data-dir", temp.resolve("target").toString(), "--name", "m0")).isZero();
     target = new LoneMember(temp.resolve("target"));
 
     assertThat(mirror("--until-caught-up", "--from-revision", Long.toString(saved + 1))).isEqualTo(1);

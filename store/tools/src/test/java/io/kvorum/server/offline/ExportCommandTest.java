@@ -70,7 +70,7 @@ public class ExportCommandTest {
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(temp.resolve("stopped.db")))).isEqualTo("rw-------");
     assertThat(temp.resolve("stopped.db.part")).doesNotExist();
 
-    assertThat(new CommandLine(new ImportCommand(new PrintStream(out), new PrintStream(err), Map.of())).execute(temp.resolve("killed.db").toString(), "--data-dir", temp.resolve("again").toString()))
+    assertThat(new CommandLine(new ImportCommand(new PrintStream(out), new PrintStream(err), Map.of())).execute(temp.resolve("killed.db").toString(), "--bump-revision=0", "--data-dir", temp.resolve("again").toString()))
         .isZero();
     try (LoneMember again = new LoneMember(temp.resolve("again"))) {
       assertThat(hash(again).getHash()).isEqualTo(expected.getHash());

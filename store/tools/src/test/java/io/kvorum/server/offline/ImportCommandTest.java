@@ -81,7 +81,7 @@ class ImportCommandTest {
   @Test
   void a_member_serves_what_was_imported() throws Exception {
     Path data = temp.resolve("m0");
-    assertThat(run(file.toString(), "--name=m0", "--data-dir", data.toString(), "--initial-cluster-token=other")).as(err.toString(UTF_8)).isZero();
+    assertThat(run(file.toString(), "--name=m0", "--data-dir", data.toString(), "--initial-cluster-token=other", "--bump-revision=0")).as(err.toString(UTF_8)).isZero();
     assertThat(out.toString(UTF_8)).contains("7 keys", "1 leases", "revision 21, compacted at 12");
     assertThat(err.toString(UTF_8)).contains("checking: ", "importing: ");
     assertThat(temp.resolve("m0.importing")).doesNotExist();
@@ -168,8 +168,8 @@ class ImportCommandTest {
 
   @Test
   void wrong_options() {
-    assertThat(run(file.toString(), "--bump-revision=5", "--data-dir", temp.resolve("m0").toString())).isEqualTo(2);
-    assertNothingImported("must be given together");
+    assertThat(run(file.toString(), "--bump-revision=-5", "--data-dir", temp.resolve("m0").toString())).isEqualTo(1);
+    assertNothingImported("--bump-revision must be between 0 and");
     assertThat(run(file.toString(), "--name=x", "--initial-cluster=y=http://h:1", "--data-dir", temp.resolve("m0").toString())).isEqualTo(1);
     assertNothingImported("x");
     assertThat(run("--data-dir", temp.resolve("m0").toString())).isEqualTo(2);

@@ -64,8 +64,9 @@ public record SeedRestore(BackupStorage storage, String id, Optional<Long> revis
     if (format == Format.UNCHECKED_ETCD_SNAPSHOT) {
       arguments.add("--skip-hash-check");
     }
+    arguments.add("--revision-bump=" + revisionBump);
     if (revisionBump > 0) {
-      arguments.addAll(List.of("--revision-bump=" + revisionBump, "--mark-compacted"));
+      arguments.add("--mark-compacted");
     }
     arguments.addAll(identity(member, beginning, peerUrl));
     return arguments;

@@ -24,7 +24,7 @@ public record StorageHealth(StorageState state, String message) {
   /** The warning ends only at this share, because WAL files come and go. */
   private static final int RECOVERED_PERCENT = 15;
 
-  /** So many revisions are a long history even after a restore, which skips a billion of them. */
+  /** So many revisions are a long history even after a restore, which skips far more. */
   private static final long LONG_HISTORY = 1_000_000;
 
   /** Evaluates what the members reported in this reconcile. */

@@ -166,6 +166,7 @@ class StandbySourceTest {
 
     assertThat(importer.getArgs())
         .contains("s3://old/etcd.db", "--skip-hash-check", "--s3-endpoint=https://s3.example")
+        .contains("--revision-bump=0")
         .doesNotContain("--mark-compacted");
     assertThat(importer.getEnv())
         .anyMatch(variable -> variable.getName().equals("AWS_SECRET_ACCESS_KEY"));
