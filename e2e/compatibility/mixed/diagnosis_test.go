@@ -119,6 +119,7 @@ func throttle(t *testing.T, m *local.Member) {
 func TestDiagnosisNamesEachCause(t *testing.T) {
 	c := newCluster(t, 3)
 	asked, faulty := c.Members[0], c.Members[2]
+	c.Extra = append(c.Extra, "--initial-cluster-wait-for-all=false")
 	serve(t, c, *server, c.Members[:2]...)
 	client, err := c.Client(asked)
 	must(t, err)

@@ -84,6 +84,7 @@ func TestLostDataOfAMajorityLeavesTheSurvivorIntact(t *testing.T) {
 	for _, m := range emptied {
 		wipe(t, m)
 	}
+	c.Extra = append(c.Extra, "--initial-cluster-wait-for-all=false")
 	serve(t, c, *server, emptied...)
 	for range 20 {
 		etcdctl(t, emptied[0], "put", "key", "of the second cluster")
