@@ -135,6 +135,15 @@ func encryptedHelmUninstall(t *testing.T, s *stage) accident {
 			return nil
 		})
 	}
+	// The rewrite was an update. The webhook needs the operator's Secret, and the other Secret needs its owner.
+	a.recover = func(command string) {
+		preview := s.paste(t, command, incomplete)
+		preview.checkLines(t, "unsafe", "secrets/encrypted-system/password", "secrets/encrypted-tenant/password")
+		s.follow(t, s.paste(t, preview.choice(t, afterUpdate, "secrets/encrypted-system/password"), success))
+		preview = s.paste(t, command, incomplete)
+		s.apply(t, s.prepareApply(t, preview), incomplete)
+		s.follow(t, s.paste(t, preview.choice(t, afterUpdate, "secrets/encrypted-tenant/password"), success))
+	}
 	return a
 }
 
@@ -182,6 +191,18 @@ func pruneFromBackups(t *testing.T, s *stage) accident {
 		s.resumeCompactions()
 		s.awaitTwoCompactions(t)
 		s.resumeCompactions = s.postponeCompactions(t)
+	}
+	a.recover = func(command string) {
+		if s.encrypted == nothing {
+			s.follow(t, s.paste(t, command, success))
+			return
+		}
+		// An earlier accident has encrypted the Secrets, and a deletion in the foreground begins with an update.
+		preview := s.paste(t, command, incomplete)
+		s.apply(t, s.prepareApply(t, preview), incomplete)
+		for _, namespace := range a.namespaces {
+			s.follow(t, s.paste(t, preview.choice(t, beforeUpdate, "secrets/"+namespace+"/password"), success))
+		}
 	}
 	return a
 }

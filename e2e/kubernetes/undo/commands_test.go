@@ -61,6 +61,22 @@ func (o output) checkLines(t *testing.T, action string, keys ...string) {
 
 func (o output) kubectlCommands() []string { return o.matches(`^ +(kubectl .*)`) }
 
+// The versions of an encrypted object before and after its last update.
+const (
+	beforeUpdate = `began its deletion`
+	afterUpdate  = `was an edit`
+)
+
+// choice returns the only printed command that previews a version of an object, which is named as TYPE/[NAMESPACE/]NAME.
+func (o output) choice(t *testing.T, version, object string) string {
+	t.Helper()
+	commands := o.matches(version + `, run:\n +(kvorum undo ` + regexp.QuoteMeta(object) + ` .*)`)
+	if len(commands) != 1 {
+		t.Fatalf("the preview has printed %d commands for %s if its update %s", len(commands), object, version)
+	}
+	return commands[0]
+}
+
 // undoCommand returns the only printed command that has a flag.
 func (o output) undoCommand(t *testing.T, flag string) string {
 	t.Helper()

@@ -109,6 +109,10 @@ func undoWithAKill(t *testing.T, s *shop, preview string) []string {
 
 // runPreview also takes the steps that the preview asks for, and returns the command that applies it.
 func runPreview(t *testing.T, s *shop, command string) (apply string, keys []string) {
+	if s.encrypted == everything {
+		// Nobody has edited the namespace, so its first update began its deletion.
+		command = s.paste(t, command, incomplete).choice(t, beforeUpdate, "namespaces/"+s.namespace)
+	}
 	preview := s.paste(t, command, success)
 	keys = preview.keys("create")
 	if written := createRevisions(t, s, keys); len(written) > 0 {

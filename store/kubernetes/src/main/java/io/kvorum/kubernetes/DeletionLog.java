@@ -42,7 +42,12 @@ public final class DeletionLog {
    * @param identity that of the object, or empty if controllers make it again
    */
   public record Deletion(
-      ObjectVersion object, long root, long millis, long written, String identity) {}
+      ObjectVersion object,
+      long root,
+      boolean isRoot,
+      long millis,
+      long written,
+      String identity) {}
 
   /** The start of a deletion. */
   record Mark(ObjectVersion before, long revision, long millis) {}
@@ -58,7 +63,6 @@ public final class DeletionLog {
   private final Map<ByteString, Mark> possibleMarks = new HashMap<>();
   private final Map<String, ObjectVersion> withAllOwners = new HashMap<>();
   private final Map<ByteString, ObjectVersion> reclaimed = new HashMap<>();
-  private final Map<ByteString, Long> guesses = new LinkedHashMap<>();
   private final HelmUninstall uninstall = new HelmUninstall();
   private long seriesMillis;
   private long activeMillis = Long.MIN_VALUE;
@@ -141,21 +145,16 @@ public final class DeletionLog {
     }
   }
 
-  /** An encrypted object hides its mark, so this judges by the time and the size of an update. */
+  /** An encrypted object hides its mark, but its container's deletion or Helm's order shows it. */
   private boolean isMark(Mark update, Mark last) {
     if (followsContainer(update)) {
       return true;
-    } else if (update.millis < (isQuiet(last.millis) ? last.millis : seriesMillis) - GAP_MILLIS) {
-      return false;
-    } else if (last.before.isHelmRelease()) {
-      // Helm creates the record of a release and updates it once. It marks it before all else.
-      return last.before.pair().getVersion() > 2;
     }
-    boolean likely = last.before.mayBeMarkOf(update.before.pair());
-    if (likely && valuesWanted.test(update.revision)) {
-      guesses.put(update.before.key(), update.revision);
-    }
-    return likely;
+    long beganMillis = isQuiet(last.millis) ? last.millis : seriesMillis;
+    // Helm creates the record of a release and updates it once. It marks it before all else.
+    return last.before.isHelmRelease()
+        && last.before.pair().getVersion() > 2
+        && update.millis >= beganMillis - GAP_MILLIS;
   }
 
   /** Whether the deletion of the object's namespace or CRD had begun before this update. */
@@ -181,6 +180,7 @@ public final class DeletionLog {
             .flatMap(roots -> roots);
     long own = TypeRules.of(it).routine() || it.belongsToPod() ? ROUTINE : mark.revision;
     long root = causes.filter(Objects::nonNull).max(Long::compare).orElse(own);
+    boolean isRoot = root == mark.revision;
     rootsByUid.put(identity(it), root);
     ObjectVersion owned = withAllOwners.remove(it.object().uid());
     KeyValue pair = (owned == null ? it : it.withOwnersOf(owned)).pair();
@@ -188,17 +188,17 @@ public final class DeletionLog {
     keep(pair, true);
     if (root == ROUTINE) {
       return root;
-    } else if (root == mark.revision && isQuiet(nowMillis)) {
+    } else if (isRoot && isQuiet(nowMillis)) {
       series.put(root, new ArrayList<>());
       seriesMillis = mark.millis;
     }
     String identity = own == ROUTINE ? "" : identity(it);
-    var deletion =
-        new Deletion(ObjectVersion.of(registry, pair), root, mark.millis, written(it), identity);
+    ObjectVersion kept = ObjectVersion.of(registry, pair);
+    var deletion = new Deletion(kept, root, isRoot, mark.millis, written(it), identity);
     // The mark of an encrypted object is recognized late, and may precede its series.
-    var entry = root == mark.revision ? series.lastEntry() : series.floorEntry(root);
+    var entry = isRoot ? series.lastEntry() : series.floorEntry(root);
     (entry == null ? series.firstEntry() : entry).getValue().add(deletion);
-    noteActivity(root == mark.revision ? series.lastKey() : root, nowMillis);
+    noteActivity(isRoot ? series.lastKey() : root, nowMillis);
     return root;
   }
 
@@ -271,9 +271,22 @@ public final class DeletionLog {
     return List.copyOf(first.values());
   }
 
-  /** Returns the revisions of the updates that were taken for marks by their time and size. */
-  public Map<ByteString, Long> guesses() {
-    return guesses;
+  /**
+   * Returns the wanted objects whose last update may have begun their deletion, each with a
+   * revision at which it has that update. One that went with its container is among them only if it
+   * was updated within the group, and otherwise returns as it was before the group.
+   */
+  public Map<ByteString, Long> doubts() {
+    Map<ByteString, Long> doubts = new HashMap<>();
+    for (Deletion deletion : wanted()) {
+      ObjectVersion it = deletion.object;
+      long updated = it.pair().getModRevision();
+      boolean open = deletion.isRoot || valuesWanted.test(updated);
+      if (open && it.mayBeMarked() && !it.isHelmRelease()) {
+        doubts.put(it.key(), Math.max(updated, deletion.root - 1));
+      }
+    }
+    return doubts;
   }
 
   /** Returns the keys of the objects that have outlived a wanted owner, and lost its reference. */
@@ -291,12 +304,16 @@ public final class DeletionLog {
 
   /** Returns the objects whose values were wanted. */
   public List<KeyValue> objects() {
+    return wanted().stream()
+        .map(deletion -> reclaimed.getOrDefault(deletion.object.key(), deletion.object).pair())
+        .toList();
+  }
+
+  private List<Deletion> wanted() {
     Stream<Deletion> all = series.values().stream().flatMap(List::stream);
     return firstOfEachKey(all.filter(deletion -> valuesWanted.test(deletion.root))).stream()
-        .map(deletion -> reclaimed.getOrDefault(deletion.object.key(), deletion.object))
         // Nothing tells the last good version of an encrypted namespace or CRD from a marked one.
-        .filter(it -> it.object().isReadable() || !it.isContainer())
-        .map(ObjectVersion::pair)
+        .filter(it -> it.object.object().isReadable() || !it.object.isContainer())
         .toList();
   }
 }

@@ -82,7 +82,7 @@ public record ObjectVersion(
     return is("persistentvolumes") || is("persistentvolumeclaims");
   }
 
-  boolean isContainer() {
+  public boolean isContainer() {
     return is("namespaces") || is("customresourcedefinitions");
   }
 
@@ -123,14 +123,15 @@ public record ObjectVersion(
     return (is("secrets") || is("configmaps")) && name.name().startsWith("sh.helm.release.v1.");
   }
 
-  /**
-   * Whether the update that led here may have begun the deletion of an encrypted object. That adds
-   * 12 bytes for a time and a grace period, and 20 for the finalizer of a foreground deletion.
-   * Lengths may take two more, and a block cipher rounds to 16.
-   */
-  boolean mayBeMarkOf(KeyValue previous) {
-    int added = pair.getValue().size() - previous.getValue().size();
-    return Set.of(12, 13, 14, 16, 32, 33, 34, 48).contains(added);
+  /** An encrypted object hides whether its last update was an edit, or began its deletion. */
+  public boolean mayBeMarked() {
+    return !object.isReadable() && pair.getVersion() > 1;
+  }
+
+  /** Returns TYPE[.GROUP]/[NAMESPACE/]NAME, by which an undo selects this object. */
+  public String typedName() {
+    String type = name.resource() + (name.group().isEmpty() ? "" : "." + name.group());
+    return type + "/" + (name.namespace().isEmpty() ? "" : name.namespace() + "/") + name.name();
   }
 
   /** Whether the deletion of this object had begun. */

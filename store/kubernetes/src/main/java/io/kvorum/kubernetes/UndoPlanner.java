@@ -40,9 +40,14 @@ public final class UndoPlanner {
    * @param base the revision of the preview
    * @param deletedSince whether a key was deleted after the preview
    * @param replace whether to delete the objects that have taken the names of restored ones
+   * @param doubtful the keys of the objects whose version the user has yet to choose
    */
   public record Options(
-      long base, Predicate<ByteString> deletedSince, boolean replace, long mebibytesMax) {}
+      long base,
+      Predicate<ByteString> deletedSince,
+      boolean replace,
+      Set<ByteString> doubtful,
+      long mebibytesMax) {}
 
   private final ByteString registry;
   private final Options options;
@@ -211,7 +216,11 @@ public final class UndoPlanner {
   }
 
   private Optional<String> danger(ObjectVersion it, boolean orphan) {
-    if (it.containers().stream().anyMatch(key -> cluster.get(key).isEmpty())) {
+    if (options.doubtful.contains(it.key())) {
+      return Optional.of("it is encrypted, so an update may have begun its deletion");
+    } else if (it.containers().stream().anyMatch(options.doubtful::contains)) {
+      return Optional.of("it is not known when the deletion of its namespace began");
+    } else if (it.containers().stream().anyMatch(key -> cluster.get(key).isEmpty())) {
       return Optional.of("its namespace or CRD is gone or being deleted");
     } else if (orphan) {
       return Optional.of("its owner is gone");

@@ -4,7 +4,9 @@ import com.google.protobuf.ByteString;
 import io.kvorum.client.KeyStream;
 import io.kvorum.client.ObjectName;
 import io.kvorum.client.ObjectSelection;
+import io.kvorum.client.ShellWords;
 import io.kvorum.kubernetes.NamedSelection;
+import io.kvorum.kubernetes.ObjectVersion;
 import io.kvorum.kubernetes.UndoPlan;
 import io.kvorum.kubernetes.UndoPlanner;
 import java.io.IOException;
@@ -14,6 +16,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.zip.CRC32C;
 
 /** Plans the return of a deleted Kubernetes object from the live history, as kvorum undo does. */
@@ -40,9 +43,11 @@ record ObjectUndo(long revision, UndoPlan plan) {
     var selection = new ObjectSelection(registry, reader.pair(key, deleted - 1));
     try {
       long at = NamedSelection.beforeDeletion(selection, deleted - 1, false, reader::pair);
+      requireKnownVersion(ObjectVersion.of(registry, selection.root()), at);
       ObjectSelection.States states = revision -> reader.all(registry, revision, deadline);
       KeyStream old = NamedSelection.of(selection, at, Instant.EPOCH, states, reader::pair);
-      var options = new UndoPlanner.Options(deleted, _ -> false, false, SELECTION_MEBIBYTES_MAX);
+      var options =
+          new UndoPlanner.Options(deleted, _ -> false, false, Set.of(), SELECTION_MEBIBYTES_MAX);
       UndoPlan plan = new UndoPlanner(registry, options).run(old, states.at(0));
       if (!plan.misleading().isEmpty()) {
         throw ConsoleException.badRequest(
@@ -55,6 +60,15 @@ record ObjectUndo(long revision, UndoPlan plan) {
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
       throw new ConsoleException(HttpURLConnection.HTTP_UNAVAILABLE, "the console is stopping");
+    }
+  }
+
+  private static void requireKnownVersion(ObjectVersion it, long last) {
+    if (it.mayBeMarked()) {
+      String undo = "kvorum undo --kubernetes " + ShellWords.quote(it.typedName()) + " --rev=";
+      throw ConsoleException.badRequest(
+          "the object is encrypted, so its last update may have begun its deletion; if it did, run %s%d; if it was an edit, run %s%d"
+              .formatted(undo, it.pair().getModRevision() - 1, undo, last));
     }
   }
 

@@ -448,6 +448,21 @@ class ConsoleServerTest {
   }
 
   @Test
+  void anUndoChoosesNoVersionOfAnEncryptedObject() throws Exception {
+    authorizer.give("ann", shop, ConsolePermission.KEYS, ConsolePermission.EDIT);
+    var keys = new FakeDeletedNamespace();
+    try (FakeMember member = new FakeMember(false, List.of(keys.bindService()))) {
+      source.members = List.of(member.endpoint());
+      serve(true, false);
+      String key = Base64.getUrlEncoder().encodeToString(FakeDeletedNamespace.SECRET.toByteArray());
+      var body = JSON.createObjectNode().put("key", key).put("revision", 9).put("hash", "");
+
+      assertThat(post("clusters/shop/kv/undo", "ann-token", body.toString()).body())
+          .contains("secrets/shop/s --rev=4", "secrets/shop/s --rev=8");
+    }
+  }
+
+  @Test
   void anUndoWritesNothingIntoANamespaceThatIsDeletedAgain() throws Exception {
     authorizer.give("ann", shop, ConsolePermission.KEYS, ConsolePermission.EDIT);
     var keys = new FakeDeletedNamespace();

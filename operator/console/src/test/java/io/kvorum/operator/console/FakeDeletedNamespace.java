@@ -16,6 +16,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 final class FakeDeletedNamespace extends KVGrpc.KVImplBase {
   static final ByteString KEY = ByteString.copyFromUtf8("/registry/namespaces/shop");
 
+  /** It is encrypted, was updated, and can be read only by its key. */
+  static final ByteString SECRET = ByteString.copyFromUtf8("/registry/secrets/shop/s");
+
   final List<ByteString> written = new CopyOnWriteArrayList<>();
 
   /** Whether the written keys stay, while the namespace is marked for deletion. */
@@ -24,7 +27,10 @@ final class FakeDeletedNamespace extends KVGrpc.KVImplBase {
   @Override
   public void range(RangeRequest request, StreamObserver<RangeResponse> caller) {
     var response = RangeResponse.newBuilder();
-    if (request.getRevision() > 0) {
+    if (request.getKey().equals(SECRET)) {
+      ByteString value = ByteString.copyFromUtf8("k8s:enc:aesgcm:v1:key1:text");
+      response.addKvsBuilder().setKey(SECRET).setValue(value).setVersion(2).setModRevision(5);
+    } else if (request.getRevision() > 0) {
       if (!request.getRangeEnd().isEmpty()) {
         response.addKvs(
             object(ByteString.copyFromUtf8("/registry/configmaps/shop/a"), "ConfigMap", "a"));

@@ -21,7 +21,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class UndoAccidentsTest {
   private static final String MARKED = ",'deletionTimestamp':'2099-01-01T00:00:00Z'";
   private static final String ENCRYPTED = "k8s:enc:aesgcm:v1:key1:text";
-  private static final String MARK_BYTES = "m".repeat(12);
   private static final String LEASE = "leases/kube-system/kube-controller-manager";
   private static final String CLAIM = "persistentvolumeclaims/shop/data-db-0";
   private static final String WEBHOOK = "validatingwebhookconfigurations/w";
@@ -192,31 +191,70 @@ class UndoAccidentsTest {
     assertThat(objects()).isEqualTo(before);
   }
 
-  @Test
-  void onlyAnUpdateOfTheSizeOfAMarkIsLeftOutOfAnEncryptedObject() throws Exception {
-    world.put("/registry/secrets/shop/rotated", ENCRYPTED + "revoked");
-    world.put("/registry/secrets/shop/held", ENCRYPTED);
+  @ParameterizedTest
+  @ValueSource(ints = {0, 12, 16})
+  void aGroupLeavesOutAnUpdatedEncryptedObjectWhateverItsSize(int added) throws Exception {
+    world.put("/registry/secrets/shop/held", ENCRYPTED + "alive");
+    world.put("/registry/secrets/shop/rotated", ENCRYPTED + "older");
+    world.put("/registry/secrets/shop/rotated", ENCRYPTED + "newer" + "+".repeat(added));
+    world.put("/registry/secrets/shop/untouched", ENCRYPTED);
     Map<String, String> before = objects();
-    long marked = world.put("/registry/secrets/shop/held", ENCRYPTED + MARK_BYTES);
-    String current = ENCRYPTED + "current" + "c".repeat(20);
-    world.put("/registry/secrets/shop/rotated", current);
-    before.put("/registry/secrets/shop/rotated", current);
+    world.put("/registry/secrets/shop/held", ENCRYPTED + "dying" + "+".repeat(added));
     delete("secrets/");
     CommandRun preview = preview();
+    preview.error(3);
 
-    assertThat(preview.error(0)).contains("shop/held", "--rev=" + marked).doesNotContain("rotated");
-    world.runPrinted(preview.out()).output();
+    CommandRun run = world.runPrinted(preview.out());
+
+    run.error(3);
+    assertThat(run.out()).contains("unsafe /registry/secrets/shop/held").doesNotContain("Done");
+    assertThat(world.values("/registry/secrets/", 0))
+        .containsOnlyKeys("/registry/secrets/shop/untouched");
+    List<String> choices = UndoWorld.choices(preview.out());
+    assertThat(choices).hasSize(4);
+    for (String choice : List.of(choices.getFirst(), choices.getLast())) {
+      world.runPrinted(world.runPrinted(choice).output()).output();
+    }
     assertThat(objects()).isEqualTo(before);
   }
 
-  @Test
-  void anEncryptedObjectThatMayBeMarkedGetsAWarning() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anUpdatedEncryptedObjectNeedsARevisionEvenIfItsUpdateIsCompacted(boolean compacted)
+      throws Exception {
     long good = world.put("/registry/secrets/shop/held", ENCRYPTED);
-    world.put("/registry/secrets/shop/held", ENCRYPTED.replace("text", "held"));
+    world.put("/registry/secrets/shop/held", ENCRYPTED + "updated");
+    if (compacted) {
+      world.compact();
+    }
+    long last = world.put("~", "");
     delete("secrets/");
 
-    assertThat(world.run("undo --kubernetes secret/shop/held").output())
-        .contains("update began its deletion", "--rev=" + good);
+    CommandRun run = world.run("undo --kubernetes secret/shop/held --apply");
+
+    run.error(3);
+    assertThat(value("secrets/shop/held")).isNull();
+    assertThat(UndoWorld.choices(run.out()))
+        .satisfiesExactly(
+            earlier -> assertThat(earlier).contains("secrets/shop/held", "--rev=" + good + " "),
+            later -> assertThat(later).contains("secrets/shop/held", "--rev=" + last + " "));
+  }
+
+  @Test
+  void theCommandThatReplacesAnEncryptedObjectChoosesNoVersion() throws Exception {
+    world.put("/registry/secrets/shop/held", ENCRYPTED);
+    world.put("/registry/secrets/shop/held", ENCRYPTED + "updated");
+    delete("secrets/");
+    world.put("/registry/secrets/shop/held", ENCRYPTED + "replacement");
+    CommandRun preview = world.run("undo --kubernetes secret/shop/held");
+    preview.error(3);
+
+    CommandRun replacing = world.runPrinted(preview.out());
+
+    replacing.error(3);
+    assertThat(UndoWorld.choices(replacing.out()))
+        .hasSize(2)
+        .allMatch(command -> command.contains("--replace"));
   }
 
   @Test

@@ -481,7 +481,7 @@ class UndoKubernetesTest {
   }
 
   @Test
-  void thePreviewEstimatesWhenTheDeletionOfAnEncryptedNamespaceBegan() throws Exception {
+  void theUserChoosesWhichChangeBeganTheDeletionOfAnEncryptedNamespace() throws Exception {
     String shop = "/registry/namespaces/shop";
     createShop();
     world.put(shop, ENCRYPTED + "labelled");
@@ -489,17 +489,21 @@ class UndoKubernetesTest {
     long good = world.put("/registry/secrets/shop/s", ENCRYPTED + "rotated");
     world.put(shop, ENCRYPTED + "marked");
     world.delete("/registry/pods/");
-    world.put(shop, ENCRYPTED + "without pods");
+    long second = world.put(shop, ENCRYPTED + "without pods");
     world.put("/registry/secrets/other/new", ENCRYPTED);
     world.put("/registry/secrets/shop/s", ENCRYPTED + "marked");
     world.put(shop, ENCRYPTED + "with finalizers");
     world.delete("/registry/secrets/shop/");
     world.delete(shop);
 
-    CommandRun preview = world.run("undo --kubernetes ns/shop --scratch=" + temp);
+    CommandRun undecided = world.run("undo --kubernetes ns/shop --scratch=" + temp);
 
+    assertThat(undecided.error(3)).contains("is an estimate");
+    assertThat(undecided.out()).doesNotContain("--apply");
+    List<String> choices = UndoWorld.choices(undecided.out());
+    assertThat(choices).hasSize(2).last().asString().contains("--rev=" + (second - 1) + " ");
+    CommandRun preview = world.runPrinted(choices.getFirst());
     assertThat(preview.output()).contains("Source: revision " + good + " ");
-    assertThat(preview.err()).contains("is an estimate");
     world.runPrinted(preview.output()).output();
     assertThat(world.values("/registry/", 0))
         .containsAllEntriesOf(world.values("/registry/", good));

@@ -124,6 +124,14 @@ final class UndoWorld implements AutoCloseable {
             .replace("  kvorum ", ""));
   }
 
+  /** Returns the printed commands that choose a version of an object, the earlier one first. */
+  static List<String> choices(String output) {
+    return output
+        .lines()
+        .filter(line -> line.startsWith("  kvorum ") && !line.contains("--apply"))
+        .toList();
+  }
+
   long put(String key, String value) {
     return put(key, value, 0);
   }

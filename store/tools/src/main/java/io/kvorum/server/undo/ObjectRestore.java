@@ -20,8 +20,10 @@ import java.io.OutputStream;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import picocli.CommandLine.Option;
 
@@ -45,6 +47,9 @@ final class ObjectRestore {
       description = "confirm the restart of a kube-controller-manager without a readable Lease")
   private boolean restarted;
 
+  /** As {@link ObjectSource#doubts}. Saved changes have none. */
+  Map<ByteString, Long> doubts = Map.of();
+
   private Session session;
   private KeyRange registry;
   private long base;
@@ -58,31 +63,35 @@ final class ObjectRestore {
     this.base = context.base();
     var options =
         new UndoPlanner.Options(
-            base, context.deleted()::contains, replace, SELECTION_MEBIBYTES_MAX);
+            base, context.deleted()::contains, replace, doubts.keySet(), SELECTION_MEBIBYTES_MAX);
     KeyStream live = session.keys(registry, 0)::next;
     plan = new UndoPlanner(registry.key(), options).run(narrowed(source), live);
     for (UndoPlan.Step step : plan.steps()) {
       KeyValue now = step.live().map(ObjectVersion::pair).orElse(KeyValue.getDefaultInstance());
-      print(withDoubt(step), report.differences.between(now, step.wanted().pair()), report);
+      print(step, report.differences.between(now, step.wanted().pair()), report);
       if (step.writes()) {
         step.wanted().pair().writeDelimitedTo(saved);
       }
     }
   }
 
-  /** An encrypted object hides whether a finalizer was holding its deletion. */
-  private UndoPlan.Step withDoubt(UndoPlan.Step step) throws IOException, InterruptedException {
-    KeyValue pair = step.wanted().pair();
-    long earlier = pair.getModRevision() - 1;
-    if (!step.writes()
-        || step.wanted().object().isReadable()
-        || step.wanted().isHelmRelease()
-        || pair.getVersion() == 1
-        || !Source.isReadable(session, registry, earlier)) {
-      return step;
+  /**
+   * Prints a command for each version of the objects that are left out for doubt.
+   *
+   * @param preview makes the command for a name and a revision
+   */
+  void printChoices(BiFunction<String, Long, String> preview, Report report) throws IOException {
+    for (UndoPlan.Step step : plan.steps()) {
+      ObjectVersion it = step.wanted();
+      // A new namespace stays, but the content of the old one still depends on the choice.
+      boolean open = step.action() == UndoPlan.Action.UNSAFE || it.isContainer();
+      if (open && doubts.containsKey(it.key())) {
+        long updated = it.pair().getModRevision();
+        String earlier = preview.apply(it.typedName(), updated - 1);
+        report.choice(
+            it.key(), updated, earlier, preview.apply(it.typedName(), doubts.get(it.key())));
+      }
     }
-    String doubt = "; if its recent update began its deletion, first undo it by name with --rev=";
-    return step.became(step.action(), step.reason() + doubt + earlier);
   }
 
   private KeyStream narrowed(KeyStream source) {

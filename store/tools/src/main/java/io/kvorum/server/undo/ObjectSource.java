@@ -17,7 +17,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -42,6 +44,12 @@ final class ObjectSource {
   private long firstInside = Long.MAX_VALUE;
 
   private long firstInsideNext = Long.MAX_VALUE;
+
+  /**
+   * The objects whose version is in doubt. The source has the later one, and this is a revision at
+   * which it can be read.
+   */
+  final Map<ByteString, Long> doubts = new HashMap<>();
 
   ObjectSource(Session session, KeyRange registry, SavedStore saved, Consumer<String> warn) {
     this.session = session;
@@ -76,11 +84,7 @@ final class ObjectSource {
               + " has survived its owner, and does not get the reference back; add it with kubectl"
               + " if the owner's next deletion should take it along");
     }
-    for (var guess : log.guesses().entrySet()) {
-      warn.accept(
-          "the last update of the encrypted %s is left out, because it seems to have begun its deletion; if it was an edit, undo that object by name with --rev=%d"
-              .formatted(PrefixText.of(guess.getKey()), guess.getValue()));
-    }
+    doubts.putAll(log.doubts());
     Deque<KeyValue> objects = new ArrayDeque<>(log.objects());
     long millis = saved.own ? Source.timeOf(session, first - 1) : 0;
     return new Source("the history", first - 1, millis, objects::poll);
@@ -153,14 +157,14 @@ final class ObjectSource {
     var selection = ObjectSelection.find(registry.key(), wanted, state.keys(), state.revision());
     long at = state.revision();
     if (!chosen && !apply && selection.isEncryptedNamespace()) {
-      warn.accept(
-          "the namespace is encrypted, so the start of its deletion is an estimate; if the"
-              + " source's time is not just before it, give --time or --rev");
-      at = selection.estimateBeforeDeletion(at, this::state);
+      at = beforeEncryptedDeletion(selection, at);
     } else {
       at = NamedSelection.beforeDeletion(selection, at, chosen, this::version);
+      if (!chosen && ObjectVersion.of(registry.key(), selection.root()).mayBeMarked()) {
+        doubts.put(selection.root().getKey(), at);
+      }
     }
-    if (firstInside <= at) {
+    if (firstInside <= at && doubts.isEmpty()) {
       warn.accept("objects inside it were deleted earlier, and are left out; see kvorum deleted");
     }
     for (Event earlier : incarnations) {
@@ -170,6 +174,28 @@ final class ObjectSource {
     Instant time = Instant.ofEpochMilli(all.timeMillis());
     KeyStream keys = NamedSelection.of(selection, at, time, this::state, this::version);
     return new Source(all.name(), at, all.timeMillis(), keys);
+  }
+
+  /**
+   * Nothing is created in a namespace that is being deleted, so its deletion began with a change
+   * after the last creation. If there are several, the first one may have been an edit.
+   */
+  private long beforeEncryptedDeletion(ObjectSelection namespace, long last)
+      throws IOException, InterruptedException {
+    long beforeFirst = namespace.estimateBeforeDeletion(last, this::state);
+    long beforeSecond = last;
+    for (KeyValue it = namespace.root(); it.getModRevision() > beforeFirst + 1; ) {
+      beforeSecond = it.getModRevision() - 1;
+      it = version(it.getKey(), beforeSecond);
+    }
+    warn.accept(
+        "the namespace is encrypted, so the start of its deletion is an estimate; if the"
+            + " source's time is not just before it, give --time or --rev");
+    if (beforeSecond == last) {
+      return beforeFirst;
+    }
+    doubts.put(namespace.root().getKey(), beforeSecond);
+    return beforeSecond;
   }
 
   /** A given --rev moves back to before a deletion only if the namespace can be read. */
@@ -183,8 +209,13 @@ final class ObjectSource {
     } catch (TooOldException compacted) {
       warn.accept("the following revision may lie within a deletion, whose start is compacted");
     }
-    String identity = ObjectVersion.of(registry.key(), deletion.getPrevKv()).incarnation();
-    warn.accept("an earlier object had this name" + identity + "; preview with --rev=" + last);
+    ObjectVersion it = ObjectVersion.of(registry.key(), deletion.getPrevKv());
+    String advice = "; preview with --rev=" + last;
+    if (it.mayBeMarked() && !selection.isEncryptedNamespace()) {
+      long earlier = it.pair().getModRevision() - 1;
+      advice += ", or with --rev=" + earlier + " if its last update began its deletion";
+    }
+    warn.accept("an earlier object had this name" + it.incarnation() + advice);
   }
 
   private KeyStream state(long revision) throws IOException, InterruptedException {

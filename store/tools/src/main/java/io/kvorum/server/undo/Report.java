@@ -62,6 +62,18 @@ final class Report {
     printer.line(printer.isJson() ? json : word(action) + " " + printer.prefix(key) + more);
   }
 
+  /** Prints the commands for the versions of an object before and after an update. */
+  void choice(ByteString key, long updated, String earlier, String later) throws IOException {
+    JsonObject json = new JsonObject();
+    json.addProperty("key", Base64.getEncoder().encodeToString(key.toByteArray()));
+    json.addProperty("earlier", earlier);
+    json.addProperty("later", later);
+    String text =
+        "If the update of %s at revision %d began its deletion, run:\n  %s\nIf it was an edit, run:\n  %s"
+            .formatted(printer.prefix(key), updated, earlier, later);
+    printer.line(printer.isJson() ? json : text);
+  }
+
   /** Adds a diff to the JSON of a change, and returns it as the text that follows that change. */
   static String attach(List<String> diff, JsonObject json) {
     if (diff.isEmpty()) {

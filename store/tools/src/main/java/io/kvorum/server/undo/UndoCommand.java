@@ -243,7 +243,10 @@ public final class UndoCommand extends ClientCommand {
       throws IOException, InterruptedException {
     ObjectSource history = new ObjectSource(session, target, saved, this::warn);
     try {
-      return ObjectSource.isGroup(key) ? history.group(key) : named(session, history, millis);
+      Source source =
+          ObjectSource.isGroup(key) ? history.group(key) : named(session, history, millis);
+      objects.doubts = history.doubts;
+      return source;
     } catch (TooOldException compacted) {
       if (revision == 0 && millis == 0 && !TooOldException.callerHasBackups(shell)) {
         findPlan(SavedPlan.ANY_REVISION);
@@ -363,11 +366,14 @@ public final class UndoCommand extends ClientCommand {
     String counts = creates + " to create, " + changes + " to change, " + deletes + " to delete";
     report.say(counts + " (" + mode + ")", "mode", mode);
     if (report.count(Action.REPLACED) > 0) {
-      String with = " --rev=" + source.revision() + " --replace --target=" + identity;
+      // A revision would choose a version in the user's place.
+      String at = objects.doubts.isEmpty() ? " --rev=" + source.revision() : "";
+      String with = at + " --replace --target=" + identity;
       String preview = commands().of(key, name -> !name.matches(NOT_COPIED), with);
       report.say("To preview deleting the replacements, run:\n  " + preview, "preview", preview);
     }
     if (kubernetes) {
+      objects.printChoices(this::previewAt, report);
       objects.checkCollector(apply, report);
     }
     if (total > 0 && !(apply && atomic)) {
@@ -384,6 +390,11 @@ public final class UndoCommand extends ClientCommand {
     if (total > 0 && apply) {
       write(plan, session, deleted, report, before, atomic);
     }
+  }
+
+  private String previewAt(String name, long at) {
+    String pins = " --rev=" + at + " --target=" + identity;
+    return commands().of(name, it -> it.equals("--id") || !it.matches(NOT_COPIED), pins);
   }
 
   private Path copySaved(Path plan) throws IOException {
