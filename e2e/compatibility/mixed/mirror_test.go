@@ -171,6 +171,32 @@ func TestExactMirrorExplainsThatItCannotFollowAForcedPromotion(t *testing.T) {
 	}
 }
 
+func TestStandbyReplacesEtcdWithV2KeysOnlyOnRequestAsAMirrorDoes(t *testing.T) {
+	if !strings.Contains(run(t, etcd(), "--version"), "etcd Version: 3.5.") {
+		return // Later versions have no v2 API.
+	}
+	old := running(t, etcd(), 1, "--enable-v2")
+	run(t, "curl", "-fsS", "-X", "PUT", old.Members[0].Client+"/v2/keys/flannel/config", "-d", "value=1")
+	const refusal = "such as /flannel/config"
+
+	to := running(t, *server, 1)
+	for _, mode := range []string{"--exact", "--prefix=a/"} {
+		args := []string{"mirror", mode, "--until-caught-up", "--source", old.Members[0].Client, "--destination", to.Members[0].Client}
+		if out, err := exec.CommandContext(t.Context(), *server, args...).CombinedOutput(); err == nil || !strings.Contains(string(out), refusal) {
+			t.Fatalf("the mirror with %s was not refused: %v\n%s", mode, err, out)
+		}
+	}
+	run(t, *server, "mirror", "--drop-v2-keys", "--until-caught-up", "--source", old.Members[0].Client, "--destination", to.Members[0].Client)
+
+	// The operator can set only the member's option.
+	asked, configured := standbyOf(t, 1, old.Members[0]).Members[0], standbyOf(t, 1, old.Members[0], "--drop-v2-keys").Members[0]
+	awaitState(t, asked, "following")
+	awaitState(t, configured, "following")
+	commandFails(t, asked, refusal, "promote")
+	commandPrints(t, asked, "promoted", "promote", "--drop-v2-keys")
+	commandPrints(t, configured, "promoted", "promote")
+}
+
 func TestMirrorThroughANamespaceProxyCopiesNothingIntoItsSource(t *testing.T) {
 	m := runningEtcd(t, newCluster(t, 1))
 	port, err := local.FreePort()

@@ -155,7 +155,9 @@ final class ClientServices {
         TimesGrpc.bindService(
             new TimesService(kernel, replica.machine().times(), threads.duties().clock())),
         admin(member, shared, own).bindService(),
-        new StandbyService(shared.standby, lease, threads.programs()).bindService(),
+        new StandbyService(
+                shared.standby, lease, threads.programs(), current.get().cluster().dropV2Keys())
+            .bindService(),
         shared.load.service().bindService(),
         backups.bindService(),
         new LockService(local::channel, threads.programs(), replica.ledger().heap()).bindService(),

@@ -16,6 +16,7 @@ import io.kvorum.client.ConnectionLimits;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.Headers;
 import io.kvorum.client.HistoryTracker;
+import io.kvorum.client.Tls;
 import io.kvorum.client.TransportErrors;
 import io.kvorum.files.CheckedFiles;
 import io.kvorum.files.PrivateFiles;
@@ -38,6 +39,7 @@ import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.etcdserverpb.SnapshotRequest;
 import io.kvorum.protocol.etcdserverpb.SnapshotResponse;
+import io.kvorum.protocol.etcdserverpb.StatusRequest;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import io.kvorum.protocol.v1.StandbyGrpc;
 import io.kvorum.protocol.v1.StandbyStatus;
@@ -86,14 +88,16 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
   private static final int LEASE_QUERIES_MAX = 256;
 
   private final Address address;
+  private final Tls tls;
   private final Connection connection;
   private final Duration callTime;
   private volatile int pageKeys = 16;
   private volatile boolean hasStandbyService = true;
 
-  private RemoteCluster(Address address, Connection connection, Duration callTime) {
+  private RemoteCluster(Address address, Tls tls, Connection connection, Duration callTime) {
     this.callTime = callTime;
     this.address = address;
+    this.tls = tls;
     this.connection = connection;
   }
 
@@ -120,7 +124,7 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
             .build();
     Duration callTime = limits.requestTimeout(CALL_TIME);
     return new RemoteCluster(
-        address, new Connection(channel, cluster.credentials(), callTime), callTime);
+        address, cluster.tls(), new Connection(channel, cluster.credentials(), callTime), callTime);
   }
 
   public Address address() {
@@ -160,6 +164,12 @@ public final class RemoteCluster implements KeyHistory, AutoCloseable {
   long keyCount(long revision) {
     return call(KVGrpc.getRangeMethod(), probe(revision).toBuilder().setRangeEnd(FIRST_KEY).build())
         .getCount();
+  }
+
+  /** As {@link LiveV2Keys#requireNone}, for a connection that has the role root. */
+  public void requireNoV2Keys() throws IOException, InterruptedException {
+    var status = call(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
+    LiveV2Keys.requireNone(address, tls, status.getVersion());
   }
 
   /** Returns the state NONE for etcd. */

@@ -45,6 +45,7 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
   private final LocalCluster local;
   private final LeaseService leases;
   private final Executor threads;
+  private final boolean dropV2Keys;
   private final Semaphore planned = new Semaphore(1);
 
   /** A forced promotion does not wait for a planned one that has lost its source. */
@@ -55,8 +56,14 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
     void run() throws IOException, InterruptedException;
   }
 
-  /** Uses at most two threads of the executor at a time. */
-  public StandbyService(StandbySupervisor standby, LeaseService leases, Executor threads) {
+  /**
+   * Uses at most two threads of the executor at a time.
+   *
+   * @param dropV2Keys whether every promotion may leave the source's keys of the v2 API behind
+   */
+  public StandbyService(
+      StandbySupervisor standby, LeaseService leases, Executor threads, boolean dropV2Keys) {
+    this.dropV2Keys = dropV2Keys;
     this.leases = leases;
     this.standby = standby;
     this.local = standby.local();
@@ -124,6 +131,9 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
               request.getQuietMillis() == 0 ? QUIET_MILLIS_DEFAULT : request.getQuietMillis());
       try (RemoteCluster source = connect();
           SourceSession session = SourceSession.open(source)) {
+        if (!dropV2Keys && !request.getDropV2Keys()) {
+          source.requireNoV2Keys();
+        }
         new Promoter(local, session, leases, call::isCancelled)
             .promote(quietTime, !request.getSkipLeaseCheck());
       }

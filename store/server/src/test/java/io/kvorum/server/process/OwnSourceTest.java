@@ -24,7 +24,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Mirrors whose writes would come back to their source. */
@@ -75,7 +74,7 @@ class OwnSourceTest {
   }
 
   @Test
-  void aMirrorThatMayNotReadTheProbeSaysSoAndRuns() throws Exception {
+  void aMirrorRunsAsAUserWhoMayReadOnlyItsPrefix() throws Exception {
     enableAuthentication();
     try (LoneMember second = new LoneMember(temp.resolve("second"));
         CommandRun mirror =
@@ -85,7 +84,7 @@ class OwnSourceTest {
                 "--destination=" + second.url,
                 "--prefix=b/",
                 "--source-user=reader:secret")) {
-      mirror.await(mirror::err, "cannot notice a ring of mirrors");
+      mirror.await(mirror::err, "copying 0 keys");
 
       run(first.url, "put", "b/1", "y", "--user=root:secret").output();
       Await.until("it arrives", () -> run(second.url, "get", "b/1").output().contains("y"));
@@ -176,21 +175,33 @@ class OwnSourceTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"2, ''", "2, b/", "3, b/"})
-  void theMirrorThatClosesARingEndsWhateverThePositionKeys(int size, String prefix)
-      throws Exception {
-    run(first.url, "del", "a/1").output();
+  @ValueSource(ints = {2, 3})
+  void aRingEndsAtTheFirstWriteThatComesBack(int size) throws Exception {
     try (LoneMember second = new LoneMember(temp.resolve("second"));
         LoneMember third = new LoneMember(temp.resolve("third"));
-        CommandRun _ = follow(first, second, prefix, "one");
-        CommandRun _ = follow(second, third, prefix, "two");
-        CommandRun last = follow(size == 2 ? second : third, first, prefix, "three")) {
-      assertThat(last.error(1)).contains(REFUSAL);
+        CommandRun _ = follow(first, second, "b/", "one");
+        CommandRun _ = follow(second, third, "b/", "two");
+        CommandRun last = follow(size == 2 ? second : third, first, "b/", "three")) {
+      run(first.url, "put", "b/1", "x").output();
+
+      assertThat(last.error(1)).contains("another client or mirror has changed the key b/1");
+      assertThat(run(first.url, "history", "b/1").output()).containsOnlyOnce("PUT");
     }
   }
 
   @Test
-  void aRingOfMirrorsWithoutACommonKeyRunsAndLeavesNoProbe() throws Exception {
+  void aRingThatCopiesItsOwnPositionsEnds() throws Exception {
+    run(first.url, "del", "a/1").output();
+    try (LoneMember second = new LoneMember(temp.resolve("second"));
+        CommandRun one = follow(first, second, "", "one");
+        CommandRun two =
+            run(second.url, "mirror", "--destination=" + first.url, "--position-key=two")) {
+      Await.until("a mirror ends", () -> (one.err() + two.err()).contains(REFUSAL));
+    }
+  }
+
+  @Test
+  void aRingOfMirrorsWithoutACommonKeyRuns() throws Exception {
     try (LoneMember second = new LoneMember(temp.resolve("second"));
         CommandRun _ = follow(first, second, "b/", "one");
         CommandRun back = follow(second, first, "c/", "two")) {
@@ -200,15 +211,12 @@ class OwnSourceTest {
       }
 
       assertThat(back.err()).doesNotContain(REFUSAL);
-      assertThat(run(first.url, "get", "kvorum.io/", "--prefix").output()).isEmpty();
     }
   }
 
-  /** Returns when the mirror has sent its probe. */
+  /** Returns when the mirror has written its position. */
   private static CommandRun follow(LoneMember from, LoneMember to, String prefix, String key)
       throws Exception {
-    String probe = "kvorum.io/mirror-probe";
-    long sent = run(to.url, "history", probe).output().lines().count();
     CommandRun mirror =
         run(
             from.url,
@@ -216,11 +224,7 @@ class OwnSourceTest {
             "--destination=" + to.url,
             "--prefix=" + prefix,
             "--position-key=" + key);
-    Await.until(
-        "the probe is sent",
-        () ->
-            mirror.err().contains(REFUSAL)
-                || run(to.url, "history", probe).output().lines().count() > sent + 1);
+    Await.until("the copy has ended", () -> run(to.url, "get", key).output().contains("following"));
     return mirror;
   }
 

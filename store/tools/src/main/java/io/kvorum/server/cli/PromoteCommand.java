@@ -40,6 +40,11 @@ public final class PromoteCommand extends ClientCommand {
               + " can reach it")
   private boolean skipLeaseCheck;
 
+  @Option(
+      names = "--drop-v2-keys",
+      description = "promote although the source has keys of etcd's v2 API, which are not copied")
+  private boolean dropV2Keys;
+
   public PromoteCommand(CommandContext shell) {
     super(shell);
   }
@@ -52,6 +57,7 @@ public final class PromoteCommand extends ClientCommand {
           PromoteRequest.newBuilder()
               .setForce(force)
               .setSkipLeaseCheck(skipLeaseCheck)
+              .setDropV2Keys(dropV2Keys)
               .setQuietMillis(Math.max(1, quietTime.toMillis()))
               .build();
       PromoteResponse response =

@@ -2,9 +2,6 @@ package io.kvorum.server.mirror;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.kubernetes.StoredObject;
-import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
-import io.kvorum.protocol.etcdserverpb.PutRequest;
-import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import java.util.ArrayList;
@@ -18,11 +15,11 @@ final class Batch {
   static final int OPS_MAX = 120;
 
   /** A server takes 1.5 MiB; a single larger pair goes alone, and is taken where the source's limit was raised too. */
-  private static final int BYTES_MAX = 1 << 20;
+  static final int BYTES_MAX = 1 << 20;
 
   private static final ByteString REGISTRY = ByteString.copyFromUtf8("/registry/");
 
-  private final List<RequestOp> ops = new ArrayList<>();
+  private final List<Change> ops = new ArrayList<>();
   private final Set<ByteString> keys = new HashSet<>();
   private long bytes;
 
@@ -33,14 +30,14 @@ final class Batch {
     return ops.isEmpty();
   }
 
-  List<RequestOp> ops() {
+  List<Change> changes() {
     return ops;
   }
 
   /** Whether a change of a key can join. */
   boolean takes(KeyValue pair) {
     boolean object = pair.getVersion() == 0 ? seenObjects && pair.getKey().byteAt(0) == '/' : StoredObject.isObject(pair.getValue());
-    return ops.isEmpty() || !object && ops.size() < OPS_MAX && bytes + pair.getSerializedSize() <= BYTES_MAX && !keys.contains(pair.getKey());
+    return ops.isEmpty() || !object && ops.size() < OPS_MAX && bytes + size(pair) <= BYTES_MAX && !keys.contains(pair.getKey());
   }
 
   /** Whether all changes of one revision can join; no key comes twice in one. */
@@ -50,25 +47,22 @@ final class Batch {
       if (seenObjects || change.getKv().getKey().startsWith(REGISTRY) || keys.contains(change.getKv().getKey())) {
         return false;
       }
-      more += change.getKv().getSerializedSize();
+      more += size(change.getKv());
     }
     return ops.size() + changes.size() <= OPS_MAX && bytes + more <= BYTES_MAX;
   }
 
-  /** @param lease at the destination, 0 for none */
-  void put(KeyValue pair, long lease) {
-    add(pair, RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(pair.getKey()).setValue(pair.getValue()).setLease(lease)).build());
+  /** The key is also in the guard. */
+  private static long size(KeyValue pair) {
+    return (long) pair.getSerializedSize() + pair.getKey().size();
   }
 
-  void delete(KeyValue pair) {
-    add(pair, RequestOp.newBuilder().setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(pair.getKey())).build());
-  }
-
-  private void add(KeyValue pair, RequestOp op) {
-    ops.add(op);
+  void add(Change change) {
+    KeyValue pair = change.event().getKv();
+    ops.add(change);
     seenObjects |= StoredObject.isObject(pair.getValue());
     keys.add(pair.getKey());
-    bytes += pair.getSerializedSize();
+    bytes += size(pair);
   }
 
   void clear() {

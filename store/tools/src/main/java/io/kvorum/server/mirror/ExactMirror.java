@@ -78,7 +78,7 @@ final class ExactMirror {
    * Returns the revision at which the clusters are equal. Without {@code untilCaughtUp}, it ends
    * only with an exception.
    */
-  long run() throws IOException, InterruptedException {
+  long run(boolean dropV2Keys) throws IOException, InterruptedException {
     try (LeaseRenewer renewer = new LeaseRenewer(to)) {
       for (int turn = 0; ; turn++) {
         try (RemoteCluster source = from.open(turn);
@@ -87,6 +87,9 @@ final class ExactMirror {
           firstCall("source", source, RemoteCluster::standbyStatus);
           firstCall("destination", destination, RemoteCluster::header);
           awaitPromotion(source);
+          if (!dropV2Keys && written == 0) {
+            source.requireNoV2Keys();
+          }
           requireTwoClusters(source, destination);
           warnOfLowerTerm(source.header(), destination.header());
           renewer.start();
@@ -198,7 +201,7 @@ final class ExactMirror {
       err.println("mirror: the clusters are equal at revision " + start);
     }
     written = start;
-    RevisionWriter writer = new RevisionWriter(destination);
+    RevisionWriter writer = new RevisionWriter(source, destination);
     try (EventStream stream = EventStream.open(source, start)) {
       long roundAt = System.nanoTime();
       for (long round = 0; !untilCaughtUp || written < target; ) {

@@ -23,7 +23,9 @@ import io.kvorum.server.quota.PrefixText;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -37,7 +39,7 @@ import java.util.function.LongSupplier;
  *   <li>Before any change it writes its position, and looks for that in the source: cluster ids cannot tell whether its writes would come back, because they may be equal after an import.
  *   <li>Then it watches. The changes of one revision become visible together, unless they are more than a transaction holds.
  *   <li>What it would have to leave out ends it with a {@link GapException}: revisions that were compacted before they were seen, a lease that expired in the destination alone,
- *       another writer of the position, a source with another history or whose revisions went back.
+ *       another writer of the position or of a key that it would write, a source with another history or whose revisions went back.
  * </ol>
  */
 final class Mirror {
@@ -92,13 +94,17 @@ final class Mirror {
    * Runs until it is interrupted, fails, or has caught up.
    *
    * @param from the revision of the snapshot that the destination was made from, 0 for none; of no account when there is a position
+   * @param dropV2Keys whether the source's keys of the v2 API may be left behind
    * @return the source's revision that was reached
    */
-  long run(long from) throws IOException, InterruptedException, GapException {
+  long run(long from, boolean dropV2Keys) throws IOException, InterruptedException, GapException {
     destination.load();
     RangeResponse look = look();
     if (destination.clusterId() != 0 && source.followedCluster() == destination.clusterId()) {
       throw new GapException("the mirror would feed its own source, which is a standby of a cluster with the destination's id; correct the endpoints, or promote the standby first");
+    }
+    if (!dropV2Keys) {
+      source.requireNoV2Keys();
     }
     sourceRevision = look.getHeader().getRevision();
     target = untilCaughtUp ? sourceRevision : Long.MAX_VALUE;
@@ -122,6 +128,8 @@ final class Mirror {
     }
     follow();
     compareKeys();
+    // The keys are equal, so a later run must not take a repair for another client's write.
+    commit(position.at(reached));
     return reached;
   }
 
@@ -262,7 +270,7 @@ final class Mirror {
           commit(after);
           tell("copying, " + keys.left() + " keys left");
         }
-        batch.put(pair, leases.forKey(pair.getLease()));
+        batch.add(Change.creation(pair, leases.forKey(pair.getLease())));
         changes++;
         after = after.copiedUpTo(KeyRange.after(pair.getKey()));
       }
@@ -275,20 +283,16 @@ final class Mirror {
     }
   }
 
-  /** Neither a position nor a probe is data. */
   private boolean isPosition(KeyValue pair) {
-    return pair.getKey().equals(destination.positionKey()) || pair.getKey().equals(RingProbe.KEY);
+    return pair.getKey().equals(destination.positionKey());
   }
 
   private void follow() throws IOException, InterruptedException, GapException {
     while (reached < target) {
-      try (BlockingWatch watch = source.watch(); RingProbe ring = new RingProbe(source.watch(), other, span, err)) {
-        watch.create(WatchCreateRequest.newBuilder().setKey(span.key()).setRangeEnd(span.end()).setStartRevision(reached + 1).setProgressNotify(true).build());
+      try (BlockingWatch watch = source.watch()) {
+        watch.create(WatchCreateRequest.newBuilder().setKey(span.key()).setRangeEnd(span.end()).setStartRevision(reached + 1).setPrevKv(true).setProgressNotify(true).build());
         while (reached < target && take(watch)) {
           source.worked();
-          if (ring.hasReturned()) {
-            throw loop("the mirror would feed its own source, because other mirrors lead from its destination back to its source; give them prefixes that do not overlap");
-          }
         }
       } catch (StatusRuntimeException broken) {
         source.failed(broken.getStatus());
@@ -358,11 +362,14 @@ final class Mirror {
       if (!batch.isEmpty() && !batch.takesAll(together)) {
         commit(position.at(done));
       }
+      Map<ByteString, KeyValue> earlier = new HashMap<>();
       for (Event event : together) {
         if (!batch.takes(event.getKv())) {
           commit(position.at(done));
         }
-        add(event, event.getKv());
+        // An event has the pair from before its revision, which may change a key twice.
+        KeyValue previous = earlier.put(event.getKv().getKey(), event.getKv());
+        add(previous == null || previous.getVersion() == 0 ? event : event.toBuilder().setPrevKv(previous).build(), event.getKv());
       }
       done = revision;
     }
@@ -382,19 +389,16 @@ final class Mirror {
   }
 
   private void add(Event event, KeyValue pair) throws IOException, InterruptedException, GapException {
-    if (!isPosition(pair) && pair.getKey().endsWith(destination.positionKey())) {
-      // A proxy with a namespace may put the destination's keys inside the mirrored prefix.
+    if (pair.getKey().endsWith(destination.positionKey())) {
+      // Other mirrors, or a proxy with a namespace, may put the destination's keys inside the mirrored prefix.
       checkNoLoop(pair);
     }
     changes++;
     if (isPosition(pair)) {
       return;
     }
-    if (event.getType() == Event.EventType.DELETE) {
-      batch.delete(pair);
-    } else {
-      batch.put(pair, leases.forKey(pair.getLease()));
-    }
+    boolean mayHaveExpired = leases.isAbandoned(event.getPrevKv().getLease());
+    batch.add(new Change(event, leases.forKey(pair.getLease()), mayHaveExpired));
   }
 
   /** Writes how far it is although nothing changed, so that a later start does not ask for what was compacted meanwhile. */

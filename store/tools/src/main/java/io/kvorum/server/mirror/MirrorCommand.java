@@ -32,7 +32,7 @@ import picocli.CommandLine.Spec;
     description =
         "Copies a running etcd or Kvorum cluster into another one and keeps the copy up to date. It"
             + " can resume after an import or an earlier run. It fails instead of skipping a"
-            + " change.")
+            + " change, or overwriting another client's write.")
 public final class MirrorCommand implements Callable<Integer> {
   private CommandSpec spec;
   private ConnectionOptions source;
@@ -73,6 +73,11 @@ public final class MirrorCommand implements Callable<Integer> {
           "key in the destination that stores the progress of the mirror (default:"
               + " ${DEFAULT-VALUE}); delete it after the migration")
   private String positionKey;
+
+  @Option(
+      names = "--drop-v2-keys",
+      description = "continue although the source has keys of etcd's v2 API, which are not copied")
+  private boolean dropV2Keys;
 
   @Mixin private OutputOptions output;
 
@@ -124,7 +129,7 @@ public final class MirrorCommand implements Callable<Integer> {
               untilCaughtUp,
               err,
               System::nanoTime);
-      long reached = mirror.run(fromRevision);
+      long reached = mirror.run(fromRevision, dropV2Keys);
       String text = "the destination has all changes up to revision " + reached + " of the source";
       out.println(output.either(text, Map.of("revision", reached)));
       return 0;
@@ -145,7 +150,7 @@ public final class MirrorCommand implements Callable<Integer> {
       long reached =
           new ExactMirror(
                   from, to, untilCaughtUp, Path.of(System.getProperty("java.io.tmpdir")), err)
-              .run();
+              .run(dropV2Keys);
       String text = "the destination is equal to the source at revision " + reached;
       out.println(output.either(text, Map.of("revision", reached)));
       return 0;
@@ -153,8 +158,8 @@ public final class MirrorCommand implements Callable<Integer> {
       err.println(
           "mirror: "
               + diverged.getMessage()
-              + "; restore the destination from a snapshot of the source, and start the mirror"
-              + " again");
+              + "; save what other clients have written to the destination, restore the destination"
+              + " from a snapshot of the source, and start the mirror again");
       return 1;
     }
   }

@@ -138,6 +138,11 @@ final class MirroredLeases {
     return id;
   }
 
+  /** Whether a key with this lease may have expired in the destination. */
+  boolean isAbandoned(long id) {
+    return id != 0 && !kept.containsKey(id);
+  }
+
   /**
    * Keeps alive what is due, once in a second at most.
    *

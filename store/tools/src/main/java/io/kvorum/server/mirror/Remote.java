@@ -16,10 +16,12 @@ import io.kvorum.client.TransportErrors;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
+import io.kvorum.protocol.etcdserverpb.StatusRequest;
 import io.kvorum.protocol.etcdserverpb.WatchGrpc;
 import io.kvorum.protocol.v1.StandbyGrpc;
 import io.kvorum.protocol.v1.StandbyStatus;
 import io.kvorum.protocol.v1.StandbyStatusRequest;
+import io.kvorum.server.standby.LiveV2Keys;
 import io.kvorum.server.tls.ClientChannels;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -92,6 +94,16 @@ final class Remote implements AutoCloseable {
       // etcd and proxies lack the service, and it needs a role. The position key still reveals a standby that follows.
       return 0;
     }
+  }
+
+  void requireNoV2Keys() throws IOException, InterruptedException {
+    String version;
+    try {
+      version = answered(on -> MaintenanceGrpc.newBlockingStub(on).withDeadlineAfter(timeout).status(StatusRequest.getDefaultInstance())).getVersion();
+    } catch (RefusedException needsRoot) {
+      version = "";
+    }
+    LiveV2Keys.requireNone(member(), cluster.tls(), version);
   }
 
   /** Streams; the caller tells {@link #failed} when one breaks. */

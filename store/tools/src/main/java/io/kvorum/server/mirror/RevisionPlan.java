@@ -35,9 +35,8 @@ final class RevisionPlan {
   /** Eight levels of this width fit the limit, and hold more operations than any request. */
   private static final int NESTED_MAX = 16;
 
-  private static final ByteString NO_END = ByteString.copyFrom(new byte[1]);
-  private static final Comparator<ByteString> ORDER =
-      ByteString.unsignedLexicographicalComparator();
+  static final ByteString NO_END = ByteString.copyFrom(new byte[1]);
+  static final Comparator<ByteString> ORDER = ByteString.unsignedLexicographicalComparator();
 
   /** Each form is smaller than the one before it, and needs more reads. */
   enum Form {

@@ -1,10 +1,14 @@
 package io.kvorum.server.mirror;
 
+import static io.kvorum.server.mirror.RevisionPlan.NO_END;
+import static io.kvorum.server.mirror.RevisionPlan.ORDER;
+
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.etcdserverpb.Compare;
+import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseRevokeRequest;
@@ -14,18 +18,23 @@ import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.RequestOp;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
+import io.kvorum.protocol.etcdserverpb.TxnResponse;
 import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.protocol.mvccpb.KeyValue;
+import io.kvorum.server.cli.KeyRange;
 import io.kvorum.server.standby.DivergedException;
+import io.kvorum.server.standby.KeyHistory;
 import io.kvorum.server.standby.RemoteCluster;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Repeats one revision of the source as one request, so that the destination gives its changes the
@@ -38,38 +47,54 @@ import java.util.stream.Collectors;
  *   <li>one operation for each event, if they are few;
  *   <li>the revocation of a lease;
  *   <li>the smaller forms of {@link RevisionPlan};
- *   <li>the smallest form without the condition that guards against a repeated attempt.
+ *   <li>the smallest form without conditions.
  * </ol>
+ *
+ * <p>The conditions keep a transaction from replacing another client's write, and from taking
+ * effect twice if an earlier attempt that timed out still arrives. Where they cannot cover
+ * everything, the writer also reads the destination's revision just before the request.
  */
 final class RevisionWriter {
+  private final RemoteCluster source;
   private final RemoteCluster destination;
 
-  RevisionWriter(RemoteCluster destination) {
+  RevisionWriter(RemoteCluster source, RemoteCluster destination) {
+    this.source = source;
     this.destination = destination;
   }
 
   /** Writes the events, and returns the lease that it has revoked to do so, if any. */
   OptionalLong write(long revision, List<Event> events) throws IOException {
     RevisionPlan.Before before = new DestinationKeys(destination, revision - 1);
-    List<Compare> guard = guard(revision, events);
-    if (events.size() <= RevisionPlan.OPERATIONS_MAX
-        && transact(
-            revision, guard, RevisionPlan.operations(events, RevisionPlan.Form.PLAIN, before))) {
-      return OptionalLong.empty();
+    if (events.size() <= RevisionPlan.OPERATIONS_MAX) {
+      List<RequestOp> plain = RevisionPlan.operations(events, RevisionPlan.Form.PLAIN, before);
+      List<Compare> guard = new ArrayList<>(unchanged(revision, plain));
+      // An event needs at most two conditions, but a nested transaction leaves no room for them.
+      if (2 * events.size() <= RevisionPlan.OPERATIONS_MAX && !isNested(plain)) {
+        guard.addAll(stillExisting(events));
+      } else if (isMade(revision)) {
+        return OptionalLong.empty();
+      }
+      if (transact(revision, guard, plain)) {
+        return OptionalLong.empty();
+      }
     }
     OptionalLong lease = leaseOfAll(events, before);
-    if (lease.isPresent()) {
+    if (lease.isPresent() && !isMade(revision)) {
       LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(lease.getAsLong()).build();
       requireRevision(
           destination.call(LeaseGrpc.getLeaseRevokeMethod(), request).getHeader(), revision);
       return lease;
     }
-    if (transact(
-        revision, guard, RevisionPlan.operations(events, RevisionPlan.Form.RANGES, before))) {
+    List<RequestOp> ranges = RevisionPlan.operations(events, RevisionPlan.Form.RANGES, before);
+    if (isMade(revision) || transact(revision, unchanged(revision, ranges), ranges)) {
       return OptionalLong.empty();
     }
     List<RequestOp> smallest = RevisionPlan.operations(events, RevisionPlan.Form.SMALLEST, before);
-    if (transact(revision, guard, smallest) || transact(revision, List.of(), smallest)) {
+    if (isMade(revision) || transact(revision, unchanged(revision, smallest), smallest)) {
+      return OptionalLong.empty();
+    }
+    if (isMade(revision) || transact(revision, List.of(), smallest)) {
       return OptionalLong.empty();
     }
     throw new IOException(
@@ -97,38 +122,79 @@ final class RevisionWriter {
             + ", so a client has written to it or one of its leases has expired");
   }
 
-  /**
-   * An earlier attempt that timed out may still arrive. These conditions let only one of them take
-   * effect. A revision that only creates keys and deletes them again leaves nothing to test, and
-   * its repetition shows as another writer.
-   */
-  private static List<Compare> guard(long revision, List<Event> events) {
-    Set<ByteString> created = new HashSet<>();
-    Set<ByteString> surviving = new LinkedHashSet<>();
-    for (Event event : events) {
-      ByteString key = event.getKv().getKey();
-      if (!RevisionPlan.isDelete(event)) {
-        surviving.add(key);
-        if (event.getKv().getVersion() == 1) {
-          created.add(key);
-        }
-      } else if (created.contains(key)) {
-        surviving.remove(key);
-      } else {
-        return List.of(
-            modified(key, Compare.CompareResult.GREATER, 0),
-            modified(key, Compare.CompareResult.LESS, revision));
-      }
+  /** Returns whether an earlier attempt has made the revision, and fails if another client has. */
+  private boolean isMade(long revision) throws DivergedException {
+    ResponseHeader header = destination.header();
+    if (header.getRevision() == revision - 1) {
+      return false;
     }
-    return surviving.stream()
-        .limit(1)
-        .map(key -> modified(key, Compare.CompareResult.LESS, revision))
+    requireOwn(header, revision);
+    return true;
+  }
+
+  private void requireOwn(ResponseHeader header, long revision) throws DivergedException {
+    if (header.getRevision() != revision) {
+      throw otherWriter(header.getRevision(), revision - 1);
+    }
+    try {
+      KeyHistory.compare(source, destination, revision);
+    } catch (DivergedException differs) {
+      throw otherWriter(revision, revision - 1);
+    }
+  }
+
+  /** Returns the conditions that no key of these operations has this revision or a later one. */
+  private static List<Compare> unchanged(long revision, List<RequestOp> operations) {
+    List<KeyRange> ranges = ranges(operations).toList();
+    if (isNested(operations)) {
+      ByteString first = ranges.stream().map(KeyRange::key).min(ORDER).orElseThrow();
+      ByteString end =
+          ranges.stream()
+              .map(range -> range.end().isEmpty() ? KeyRange.after(range.key()) : range.end())
+              .max(Comparator.<ByteString, Boolean>comparing(NO_END::equals).thenComparing(ORDER))
+              .orElseThrow();
+      ranges = List.of(new KeyRange(first, end));
+    }
+    return ranges.stream()
+        .map(range -> modified(range, Compare.CompareResult.LESS, revision))
         .toList();
   }
 
-  private static Compare modified(ByteString key, Compare.CompareResult result, long revision) {
+  private static boolean isNested(List<RequestOp> operations) {
+    return operations.getFirst().hasRequestTxn();
+  }
+
+  private static Stream<KeyRange> ranges(List<RequestOp> operations) {
+    return operations.stream()
+        .flatMap(operation -> {
+          DeleteRangeRequest deletion = operation.getRequestDeleteRange();
+          return switch (operation.getRequestCase()) {
+            case REQUEST_TXN -> ranges(operation.getRequestTxn().getSuccessList());
+            case REQUEST_PUT ->
+                Stream.of(new KeyRange(operation.getRequestPut().getKey(), ByteString.EMPTY));
+            default -> Stream.of(new KeyRange(deletion.getKey(), deletion.getRangeEnd()));
+          };
+        });
+  }
+
+  /** A deletion by another client leaves no revision to compare. */
+  private static List<Compare> stillExisting(List<Event> events) {
+    Set<ByteString> seen = new HashSet<>();
+    List<Compare> conditions = new ArrayList<>();
+    for (Event event : events) {
+      KeyValue pair = event.getKv();
+      if (seen.add(pair.getKey()) && pair.getVersion() != 1) {
+        KeyRange key = new KeyRange(pair.getKey(), ByteString.EMPTY);
+        conditions.add(modified(key, Compare.CompareResult.GREATER, 0));
+      }
+    }
+    return conditions;
+  }
+
+  private static Compare modified(KeyRange range, Compare.CompareResult result, long revision) {
     return Compare.newBuilder()
-        .setKey(key)
+        .setKey(range.key())
+        .setRangeEnd(range.end())
         .setTarget(Compare.CompareTarget.MOD)
         .setResult(result)
         .setModRevision(revision)
@@ -142,22 +208,18 @@ final class RevisionWriter {
       throws DivergedException {
     try {
       // A put of the largest size leaves no room for a transaction around it.
-      boolean bare =
-          guard.isEmpty() && operations.size() == 1 && operations.getFirst().hasRequestPut();
-      requireRevision(
-          bare
-              ? destination
-                  .call(KVGrpc.getPutMethod(), operations.getFirst().getRequestPut())
-                  .getHeader()
-              : destination
-                  .call(
-                      KVGrpc.getTxnMethod(),
-                      TxnRequest.newBuilder()
-                          .addAllCompare(guard)
-                          .addAllSuccess(operations)
-                          .build())
-                  .getHeader(),
-          revision);
+      if (guard.isEmpty() && operations.size() == 1 && operations.getFirst().hasRequestPut()) {
+        var put = operations.getFirst().getRequestPut();
+        requireRevision(destination.call(KVGrpc.getPutMethod(), put).getHeader(), revision);
+        return true;
+      }
+      var request = TxnRequest.newBuilder().addAllCompare(guard).addAllSuccess(operations).build();
+      TxnResponse response = destination.call(KVGrpc.getTxnMethod(), request);
+      if (response.getSucceeded()) {
+        requireRevision(response.getHeader(), revision);
+      } else {
+        requireOwn(response.getHeader(), revision);
+      }
       return true;
     } catch (StatusRuntimeException refused) {
       if (exceedsLimits(refused.getStatus())) {

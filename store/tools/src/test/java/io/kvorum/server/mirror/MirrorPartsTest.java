@@ -61,14 +61,14 @@ class MirrorPartsTest {
   @Test
   void a_batch_holds_each_key_once_and_what_a_server_takes() {
     Batch batch = new Batch();
-    batch.put(pair("a", 10), 0);
+    batch.add(Change.creation(pair("a", 10), 0));
     assertThat(batch.takes(pair("a", 10))).isFalse();
     assertThat(batch.takes(pair("b", 10))).isTrue();
     assertThat(batch.takes(pair("b", 2 << 20))).isFalse();
     assertThat(batch.takesAll(List.of(event("b"), event("a")))).isFalse();
     for (int i = 1; i < Batch.OPS_MAX; i++) {
       assertThat(batch.takes(pair("k" + i, 1))).isTrue();
-      batch.delete(pair("k" + i, 1));
+      batch.add(Change.creation(pair("k" + i, 1), 0));
     }
     assertThat(batch.takes(pair("b", 1))).isFalse();
     batch.clear();
