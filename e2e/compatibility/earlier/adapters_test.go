@@ -8,6 +8,12 @@ type adapter struct {
 
 func adapters() []adapter {
 	return []adapter{
+		// These waited for a mirror's probe. Two of them now fail, and would otherwise take minutes to do so.
+		{scope{"0.8.0", serverTests}, []edit{
+			{"OwnSourceTest.java", `run(to.url, "history", probe).output().lines().count() > sent + 1`, `run(to.url, "get", key).output().contains("following")`},
+			{"OwnSourceTest.java", `mirror.await(mirror::err, "cannot notice`, `mirror.await(mirror::err, "copying"); assertThat(mirror.err()).contains("cannot notice`},
+			{"OwnSourceTest.java", `assertThat(last.error(1))`, `assertThat(last.err()).contains(REFUSAL); assertThat(last.error(1))`},
+		}},
 		{scope{"0.7.0", pluginTests}, []edit{
 			moved("io.kvorum.operator.desired.Examples", "io.kvorum.operator.cluster.desired.Examples"),
 			moved("io.kvorum.operator.runtime.OperatorVersion", "io.kvorum.operator.shared.runtime.OperatorVersion"),

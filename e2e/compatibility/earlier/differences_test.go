@@ -24,6 +24,45 @@ func differences() []difference {
 				`"--id=second", "--checksums-only"), world.run(0, "restore", "--id=second",`}},
 		},
 		{
+			scope:     scope{"0.8.0", serverTests},
+			checklist: "A ring of mirrors ends at the first write that comes back",
+			tests:     []string{"OwnSourceTest.aMirrorThatMayNotReadTheProbeSaysSoAndRuns", "OwnSourceTest.theMirrorThatClosesARingEndsWhateverThePositionKeys"},
+			edits: []edit{
+				{"OwnSourceTest.java", `.contains("cannot notice a ring`, `.doesNotContain("cannot notice a ring`},
+				// Any mirror of a ring that copies their positions may be the one that ends.
+				{"OwnSourceTest.java", `"2, ''", `, ``},
+				{"OwnSourceTest.java", `assertThat(last.err()).contains(REFUSAL); assertThat(last.error(1)).contains(REFUSAL);`,
+					`run(first.url, "put", "b/1", "x").output(); assertThat(last.error(1)).contains("has changed the key b/1");`},
+			},
+		},
+		{
+			scope:     scope{"0.8.0", serverTests},
+			checklist: "must expect exit code 3 for an encrypted object",
+			tests: []string{
+				"UndoAccidentsTest.anEncryptedObjectThatMayBeMarkedGetsAWarning",
+				"UndoAccidentsTest.onlyAnUpdateOfTheSizeOfAMarkIsLeftOutOfAnEncryptedObject",
+			},
+			edits: []edit{
+				{"UndoAccidentsTest.java", "assertThat(world.run(\"undo --kubernetes secret/shop/held\").output())\n        .contains(\"update began",
+					`CommandRun run = world.run("undo --kubernetes secret/shop/held"); run.error(3); assertThat(run.out()).contains("began`},
+				{"UndoAccidentsTest.java", `assertThat(preview.error(0)).contains("shop/held", "--rev=" + marked).doesNotContain("rotated");`,
+					`preview.error(3);
+					world.runPrinted(world.runPrinted(preview.out().split("If it was an edit")[0]).output()).output();
+					preview = world.runPrinted(preview.out());
+					preview.output();`},
+			},
+		},
+		{
+			scope:     scope{"0.7.0 0.8.0", serverTests},
+			checklist: "must expect exit code 3 for an encrypted object or namespace",
+			tests:     []string{"UndoKubernetesTest.thePreviewEstimatesWhenTheDeletionOfAnEncryptedNamespaceBegan"},
+			edits: []edit{{kubernetes,
+				"assertThat(preview.output()).contains(\"Source: revision \" + good + \" \");\n    assertThat(preview.err()).contains(\"is an estimate\");",
+				`assertThat(preview.error(3)).contains("is an estimate");
+				preview = world.runPrinted(preview.out().split("If it was an edit")[0]);
+				assertThat(preview.output()).contains("Source: revision " + good + " ");`}},
+		},
+		{
 			scope:     scope{"0.7.0", serverTests},
 			checklist: "`kvorum del --dry-run` succeeds with a warning",
 			tests:     []string{"UndoCommandTest.permissionForThePrefixSufficesAndTheSourceGetsNoCredentials"},
