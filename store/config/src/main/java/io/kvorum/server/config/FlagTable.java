@@ -231,7 +231,7 @@ public final class FlagTable {
     add(FEATURES, "bootstrap-defrag-threshold-megabytes", UINT, "0", NO_EFFECT, "Free space in megabytes above which a start defragments the database.");
     add(UNSAFE, "force-new-cluster", BOOL, "false", ACTIVE, "Start a new one-member cluster from the data of this member.");
     add(UNSAFE, "force-new-cluster-token", STRING, "", ACTIVE, "With --force-new-cluster: a token from which the new cluster gets its own ID.");
-    add(UNSAFE, "drop-v2-keys", BOOL, "false", ACTIVE, "Convert a data directory of etcd although it has keys of the v2 API, which are not converted.");
+    add(UNSAFE, "drop-v2-keys", BOOL, "false", ACTIVE, "Convert a data directory of etcd, or promote a standby of it, although etcd has keys of the v2 API, which are left behind.");
     add(UNSAFE, "unsafe-no-fsync", BOOL, "false", NO_EFFECT, "Disable fsync. Kvorum ignores this flag and always calls fsync.");
     add(HIDDEN, "config-file", STRING, "", ACTIVE, "Path to the configuration file; all other flags and environment variables are then ignored.");
     add(HIDDEN, "version", BOOL, "false", ACTIVE, "Print the version and exit.");

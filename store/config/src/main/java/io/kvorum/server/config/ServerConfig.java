@@ -106,7 +106,7 @@ public record ServerConfig(
    * @param discovery how the founders of a new cluster learn of each other; unless it is by {@code initial}, that has this member alone
    * @param forceNewToken with {@code forceNew}: gives the cluster a new id, so that none of the dropped members is ever taken for one of it; empty keeps the id
    * @param forceNewOnce whether {@code forceNew} comes from the configuration file or a variable, where it is easily left behind
-   * @param dropV2Keys convert etcd's data directory although it has keys of the v2 API
+   * @param dropV2Keys convert or promote although etcd has keys of the v2 API
    */
   public record Cluster(
       List<String> advertisePeerUrls,

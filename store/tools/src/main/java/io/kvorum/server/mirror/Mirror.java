@@ -204,7 +204,7 @@ final class Mirror {
     if (from > 0) {
       long revision = other.kv(kv -> kv.range(RangeRequest.newBuilder().setKey(destination.positionKey()).build())).getHeader().getRevision();
       if (revision != from) {
-        throw new GapException("the destination is at revision " + revision + ", not " + from + ": it was changed since the import, or imported from another snapshot");
+        throw new GapException("the destination is at revision " + revision + ", not " + from + ": it was changed since the import, or imported from another snapshot or without --bump-revision=0");
       }
       compareAt(from);
       return Position.following(cluster, from);
