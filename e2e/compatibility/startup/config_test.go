@@ -191,7 +191,7 @@ func TestConfigStructure(t *testing.T) {
 		{name: "from standard input", file: plain, shell: `exec "$0" --config-file /dev/stdin < <(cat member.yaml)`},
 		{name: "through a symlink and a variable", file: plain, shell: `ln -s member.yaml link; ETCD_CONFIG_FILE=link ETCD_NAME=variable exec "$0" --name flag --data-dir flag`},
 		{name: "a flag's name that etcd does not read from the file", file: plain + "client-transport-security:\n  data-dir: misplaced\n",
-			differs: &difference{result: `starts with directories ["misplaced"]`, documented: "A key that etcd ignores", cause: "etcd ignores it in this section"}},
+			differs: &difference{result: `starts with directories ["misplaced"]`, documented: "A key that etcd ignores", cause: "takes effect, but etcd ignores it"}},
 		{name: "v2 discovery", file: plain + "discovery: http://127.0.0.1:1/token\n",
 			differs: &difference{result: refuses, documented: refusedDiscovery, cause: "v2 discovery"}},
 	})

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -76,7 +77,7 @@ final class ConfigFile {
   /** A key that sets a flag. Of two such keys, the one with the higher rank counts. */
   private record Source(String path, int rank) {}
 
-  private final Map<String, Source> sources = new HashMap<>();
+  private final Map<String, Source> sources = new LinkedHashMap<>();
   private final FlagTable table;
   private final FlagValues values;
   private final List<Notice> notices;
@@ -117,6 +118,27 @@ final class ConfigFile {
     for (Entry entry : entries("", mapping)) {
       topLevel(entry);
     }
+    sources.forEach((name, source) -> {
+      String etcdKey = etcdKey(name);
+      if (!source.path().equalsIgnoreCase(etcdKey) && values.hasEffect(name)) {
+        notices.add(Notice.ignoredByEtcd(source.path(), "remove it, or move it to " + etcdKey));
+      }
+    });
+  }
+
+  /** Returns the path of the only key from which etcd reads this flag. */
+  private static String etcdKey(String flag) {
+    Map<String, String> paths = new HashMap<>();
+    for (String key : SECURITY_KEYS) {
+      paths.put(CLIENT_NAMES.getOrDefault(key, key), "client-transport-security." + key);
+      paths.put(PEER_NAMES.getOrDefault(key, "peer-" + key), "peer-transport-security." + key);
+    }
+    DISCOVERY_NAMES.forEach((key, name) -> paths.put(name, "discovery-config." + key));
+    paths.put("client-crl-file", "clienttlsinfo.crlfile");
+    paths.put("peer-crl-file", "peertlsinfo.crlfile");
+    paths.put("socket-reuse-port", "socket-options.reuse-port");
+    paths.put("socket-reuse-address", "socket-options.reuse-address");
+    return paths.getOrDefault(flag.replaceFirst("^experimental-", ""), flag);
   }
 
   private void topLevel(Entry entry) throws ConfigException {
@@ -185,16 +207,6 @@ final class ConfigFile {
         // A client port never compares addresses with certificates.
         notices.add(IgnoredOptions.withoutEffect(entry.path()));
       } else {
-        if (!SECURITY_KEYS.contains(entry.key()) && table.currentNames().contains(name)) {
-          notices.add(
-              Notice.warn(
-                  "this key of the configuration file takes effect, but etcd ignores it in this"
-                      + " section; move it to the top level",
-                  "key",
-                  entry.path(),
-                  "top-level-key",
-                  name));
-        }
         set(name, entry, known);
       }
     }

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * From a command line and an environment to a checked configuration, in etcd's order: flags, then the configuration file or else the environment, then the
@@ -35,6 +36,11 @@ public final class ConfigParser {
 
   /** Never throws on what a user wrote. */
   public Parsed parse(List<String> arguments, Map<String, String> variables) {
+    return parse(arguments, variables, Optional.empty());
+  }
+
+  /** Parses for a member that would take the place of this etcd, if there is one. */
+  public Parsed parse(List<String> arguments, Map<String, String> variables, Optional<ReplacedEtcd> replaced) {
     FlagValues values = new FlagValues(table);
     List<String> rest;
     try {
@@ -64,6 +70,9 @@ public final class ConfigParser {
         values = fromFile(file, notices);
       }
       values.legacy().apply(table, values, notices);
+      if (replaced.isPresent()) {
+        replaced.get().apply(table, values, notices);
+      }
       log = Checks.log(values);
       ServerConfig config = new Checks(table, values, notices).config(log);
       refuseMisspeltDataDir(values, config.dataDir());

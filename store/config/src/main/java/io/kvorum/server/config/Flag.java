@@ -75,6 +75,10 @@ public record Flag(String name, Kind kind, String defaultValue, Section section,
 
   /** The environment variable: ETCD_ and the name in capitals, dashes as underscores. */
   public String environment() {
+    return environment(name);
+  }
+
+  static String environment(String name) {
     return "ETCD_" + name.toUpperCase(Locale.ROOT).replace('-', '_');
   }
 

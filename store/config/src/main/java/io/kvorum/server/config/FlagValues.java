@@ -71,6 +71,11 @@ final class FlagValues {
     return given.containsKey(name);
   }
 
+  /** Returns whether the flag is given under this name, works, and differs from its default. */
+  boolean hasEffect(String name) {
+    return isGiven(name) && table.get(name).works() && !givenText(name).equals(table.get(name).defaultValue());
+  }
+
   /**
    * Sets one value.
    *

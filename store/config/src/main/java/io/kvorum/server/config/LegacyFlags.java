@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * The flags of etcd 3.4 and 3.5 that etcd 3.6 removed, which installers still write.
@@ -38,6 +39,9 @@ final class LegacyFlags {
           + " proxy";
 
   private final Map<String, String> given = new TreeMap<>();
+
+  /** The flags that {@link #apply} has translated. */
+  final Set<String> translated = new TreeSet<>();
 
   static boolean has(String name) {
     return BOOLEANS.contains(name) || WITH_VALUE.contains(name);
@@ -74,12 +78,14 @@ final class LegacyFlags {
         notices.add(Notice.warn("ignoring " + name + ": " + missing.get()));
       } else if (name.equals("debug") && isTrue(value) && !values.isGiven("log-level")) {
         values.set(table.get("log-level"), "debug");
+        translated.add(name);
         notices.add(Notice.warn("--debug is deprecated. Use '--log-level=debug' instead."));
       } else if (name.equals("log-output")
           && value.contains(",")
           && !values.isGiven("log-outputs")) {
         // etcd 3.4 ignores this flag too if it has only one value.
         values.set(table.get("log-outputs"), value);
+        translated.add(name);
         notices.add(Notice.warn("--log-output is deprecated. Use '--log-outputs' instead."));
       } else {
         notices.add(

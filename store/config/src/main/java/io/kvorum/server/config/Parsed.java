@@ -44,6 +44,17 @@ public sealed interface Parsed {
    * @param keysAndValues alternating
    */
   record Notice(Severity severity, String event, List<Object> keysAndValues) {
+    private static final String IGNORED_BY_ETCD = "this setting takes effect, but etcd ignores it";
+
+    static Notice ignoredByEtcd(String key, String hint) {
+      return warn(IGNORED_BY_ETCD, "key", key, "hint", hint);
+    }
+
+    /** Returns whether the notice names a setting that a migration would bring into force. */
+    public boolean isIgnoredByEtcd() {
+      return event.equals(IGNORED_BY_ETCD);
+    }
+
     static Notice info(String event, Object... keysAndValues) {
       return new Notice(Severity.INFO, event, List.of(keysAndValues));
     }
