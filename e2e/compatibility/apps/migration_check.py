@@ -45,7 +45,7 @@ class Migration:
         self.password.write_text("root")
 
     def begin(self, as_user: list[str]) -> None:
-        self.old.start(self.etcd)
+        self.old.start(self.etcd, legacy_access=False)
         self.balancer.lead_to(self.old.client_ports)
         for name in ("root", "patroni", "app"):
             self.ctl(self.old, "user", "add", f"{name}:{name}")
@@ -63,7 +63,7 @@ class Migration:
         query(self.node, "CREATE TABLE orders (id int PRIMARY KEY)")
         self.app("put", "app/count", "0")
         self.works()
-        report = run(self.kvorum, "rehearse", "--endpoints", self.old.endpoints, ROOT, *TIMEOUTS, "--", *self.old.flags(0))
+        report = run(self.kvorum, "rehearse", "--endpoints", self.old.endpoints, ROOT, *TIMEOUTS)
         assert "--auth-legacy-access" in report, f"the rehearsal does not name the option that Patroni needs:\n{report}"
 
     def ctl(self, cluster: Cluster, *arguments: str) -> str:

@@ -65,8 +65,8 @@ class Cluster:
             outputs = list(pool.map(lambda member: run(*command, *self.identity(member)), range(MEMBERS)))
         return outputs[0]
 
-    def start(self, program: str, members: Sequence[int] = range(MEMBERS)) -> None:
-        environment = {**os.environ, "ETCD_AUTH_LEGACY_ACCESS": "true"}
+    def start(self, program: str, members: Sequence[int] = range(MEMBERS), *, legacy_access: bool = True) -> None:
+        environment = {**os.environ, "ETCD_AUTH_LEGACY_ACCESS": "true" if legacy_access else ""}
         for member in members:
             command = ["sh", "-c", START_SCRIPT, f"{self.folder}/m{member}", program, *self.flags(member)]
             with (self.folder / f"m{member}.log").open("ab") as log:

@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"kvorum.io/e2e/harness/local"
 )
@@ -52,18 +53,36 @@ func runningEtcd(t *testing.T, c *local.Cluster) *local.Member {
 	return c.Members[0]
 }
 
-func TestRehearsalReadsFlagsAFileOrAUnitAndChangesNothing(t *testing.T) {
+// flagsOf returns the arguments that name the member's flags. A later flag overrides an earlier one.
+func flagsOf(m *local.Member, more ...string) []string {
+	return append([]string{"--", "etcd", "--name", m.Name, "--data-dir", m.Dir, "--listen-client-urls", m.Client, "--advertise-client-urls", m.Client}, more...)
+}
+
+// settingsOf returns the member's configuration file, without a data directory.
+func settingsOf(m *local.Member) string {
+	return fmt.Sprintf("name: %s\nlisten-client-urls: %s\nadvertise-client-urls: %[2]s\nlisten-peer-urls: %s\ninitial-advertise-peer-urls: %[3]s\ninitial-cluster: %[1]s=%[3]s\n",
+		m.Name, m.Client, m.Peer)
+}
+
+// startThroughShell starts etcd with a script, which gets the program as $0 and runs in the cluster's directory.
+func startThroughShell(t *testing.T, c *local.Cluster, script string) {
+	t.Helper()
+	cmd := exec.Command("sh", "-c", script, etcd())
+	cmd.Dir = c.Dir
+	must(t, c.Members[0].Run(cmd))
+	must(t, c.Members[0].AwaitHealthy(local.StartLimit))
+}
+
+func TestRehearsalReadsTheProcessOrFlagsOrAFileAndChangesNothing(t *testing.T) {
 	c := newCluster(t, 1)
+	unit := fileWith(t, filepath.Join(c.Dir, "rehearsed.service"), "[Service]\nExecStart=/opt/start-etcd\n")
 	m := runningEtcd(t, c)
 	me, err := user.Current()
 	must(t, err)
-	config := fileWith(t, filepath.Join(c.Dir, "etcd.yml"), "name: m0\ndata-dir: "+m.Dir+"\nenable-v2: true\n")
-	defaults := fileWith(t, filepath.Join(c.Dir, "default"), fmt.Sprintf("DAEMON_ARGS=\"--name m0 \\\n --data-dir %s\"\n", m.Dir))
-	unit := fileWith(t, filepath.Join(c.Dir, "rehearsed.service"), "[Service]\nEnvironmentFile=-"+defaults+"\nExecStart=/usr/bin/etcd $DAEMON_ARGS\n")
-	fileWith(t, unit+".d/user.conf", "[Service]\nUser="+me.Username+"\n")
+	config := fileWith(t, filepath.Join(c.Dir, "etcd.yml"), settingsOf(m)+"data-dir: "+m.Dir+"\nenable-v2: true\n")
 	var status []struct{ HashKV struct{ Hash uint32 } }
 	must(t, json.Unmarshal([]byte(etcdctl(t, m, "endpoint", "hashkv", "-w", "json")), &status))
-	passed := []string{"ok flags .* m0", "ok version", "ok owner .* " + me.Username, "ok space", "ok v2 keys none", "ok directory", "ok auth off",
+	passed := []string{"ok flags .* m0", fmt.Sprintf("ok process .* %d$", m.Pid()), "ok member", "ok version", "ok owner .* " + me.Username, "ok space", "ok v2 keys none", "ok directory", "ok auth off",
 		fmt.Sprintf(`ok conversion took \d+\.\d s.* hash %d at revision 2`, status[0].HashKV.Hash)}
 
 	files := func() map[string][sha256.Size]byte {
@@ -73,7 +92,7 @@ func TestRehearsalReadsFlagsAFileOrAUnitAndChangesNothing(t *testing.T) {
 		return all
 	}
 	before := files()
-	rehearse(t, m, []string{"--", "etcd", "--name", "m0", "--data-dir", m.Dir}, 0, passed...)
+	rehearse(t, m, flagsOf(m), 0, passed...)
 	rehearse(t, m, []string{"--", "--config-file", config}, 0, append(passed, "warning flags ignoring enable-v2")...)
 	rehearse(t, m, []string{"--unit", unit}, 0, passed...)
 	if !maps.Equal(before, files()) {
@@ -83,41 +102,51 @@ func TestRehearsalReadsFlagsAFileOrAUnitAndChangesNothing(t *testing.T) {
 	etcdctl(t, m, "put", "other", "value")
 	etcdctl(t, m, "del", "other")
 	etcdctl(t, m, "compact", "--physical", "4")
-	rehearse(t, m, []string{"--unit", unit, "-w", "json"}, 0, `{"result":"ok","check":"conversion".* at revision 4"}`)
+	rehearse(t, m, []string{"-w", "json"}, 0, `{"result":"ok","check":"conversion".* at revision 4"}`)
 	etcdctl(t, m, "put", "other", "value")
-	rehearse(t, m, []string{"--unit", unit}, 0, "ok conversion .* at revision 5")
+	rehearse(t, m, nil, 0, "ok conversion .* at revision 5")
+}
+
+func TestRehearsalSeesWhatAScriptHasGivenEtcd(t *testing.T) {
+	c := newCluster(t, 1)
+	m := c.Members[0]
+	config := fileWith(t, filepath.Join(c.Dir, "etcd.yml"), settingsOf(m)+"peer-client-cert-auth: true\n")
+	startThroughShell(t, c, `ETCD_CONFIG_FILE=etcd.yml exec "$0"`)
+	rehearse(t, m, nil, 1, "failed flags .*etcd ignores it key=peer-client-cert-auth", "ok process", "ok member", "ok directory .*/m0.etcd/member")
+
+	fileWith(t, config, settingsOf(m))
+	later := time.Now().Add(time.Minute)
+	must(t, os.Chtimes(config, later, later))
+	rehearse(t, m, nil, 1, "failed process .*etcd.yml has changed since etcd started")
 }
 
 func TestRehearsalNamesWhatWouldStopTheMigration(t *testing.T) {
 	c := newCluster(t, 1)
 	m := runningEtcd(t, c)
-	rehearse(t, m, []string{"--", "--data-dir", m.Dir, "--enable-v2"}, 1, "kvorum rehearse: .*--enable-v2=true is not supported")
-	rehearse(t, m, []string{"--", "--data-dir", m.Dir, "--no-such-flag"}, 1, "kvorum rehearse: .*not defined: -no-such-flag")
-	rehearse(t, m, []string{"--", "--data-dir", c.Dir}, 1, "failed directory .* is not etcd's data", "ok conversion")
+	rehearse(t, m, flagsOf(m, "--enable-v2"), 1, "kvorum rehearse: .*--enable-v2=true is not supported")
+	rehearse(t, m, flagsOf(m, "--no-such-flag"), 1, "kvorum rehearse: .*not defined: -no-such-flag")
+	rehearse(t, m, flagsOf(m, "--data-dir", c.Dir), 1, "failed directory .* is not etcd's data", "ok conversion")
+	rehearse(t, m, flagsOf(m, "--name", "other"), 1, "failed member --name is other, but the member list has m0")
 
-	rehearse(t, m, []string{"--", "--data-dir", m.Dir, "--cert-file", "/missing.pem", "--key-file", "/missing.key"}, 1, "failed tls .*/missing")
-	rehearse(t, m, []string{"--", "--data-dir", m.Dir, "--auth-token", "jwt,priv-key=/missing.key,sign-method=RS256"}, 1, "failed jwt .*priv-key")
-	relative := fileWith(t, filepath.Join(c.Dir, "relative.service"), "[Service]\nWorkingDirectory="+c.Dir+"\nExecStart=/usr/bin/etcd\n")
-	rehearse(t, m, []string{"--unit", relative}, 1, "kvorum rehearse: .*run this in "+c.Dir)
-	hardened := fileWith(t, filepath.Join(c.Dir, "hardened.service"), "[Service]\nMemoryDenyWriteExecute=true\nExecStart=/usr/bin/etcd --data-dir "+m.Dir+
-		"\nExecStartPre=/usr/bin/etcdutl snapshot status "+m.Dir+"/member/snap/db\n")
-	rehearse(t, m, []string{"--unit", hardened}, 0, "warning unit MemoryDenyWriteExecute", "warning jobs .*hardened.service")
+	rehearse(t, m, flagsOf(m, "--cert-file", "/missing.pem", "--key-file", "/missing.key"), 1, "failed tls .*/missing")
+	rehearse(t, m, flagsOf(m, "--auth-token", "jwt,priv-key=/missing.key,sign-method=RS256"), 1, "failed jwt .*priv-key")
+	hardened := fileWith(t, filepath.Join(c.Dir, "hardened.service"), "[Service]\nMemoryDenyWriteExecute=True\nNoExecPaths=/\nExecPaths="+etcd()+
+		"\nTasksMax=20\nExecStartPre=/usr/bin/etcdutl snapshot status "+m.Dir+"/member/snap/db\n")
+	rehearse(t, m, []string{"--unit", hardened}, 1, "failed unit NoExecPaths", "warning unit .*TasksMax=20", "warning jobs .*hardened.service")
 
 	stale := filepath.Join(c.Dir, "stale")
 	run(t, "cp", "-r", m.Dir, stale)
 	etcdctl(t, m, "put", "later", "value")
-	rehearse(t, m, []string{"--", "--data-dir", stale}, 1, "failed directory .* older copy")
+	rehearse(t, m, flagsOf(m, "--data-dir", stale), 1, "failed directory .* older copy")
 
 	other := runningEtcd(t, newCluster(t, 1))
 	run(t, "curl", "-fsS", other.Client+"/v3/maintenance/alarm", "-d", `{"action":"ACTIVATE","alarm":"NOSPACE","memberID":1}`)
-	rehearse(t, other, []string{"--", "--data-dir", other.Dir}, 0, "warning status .*NOSPACE")
-	rehearse(t, m, []string{"--", "--data-dir", other.Dir}, 1, "failed directory .* another cluster")
+	rehearse(t, other, nil, 0, "warning status .*NOSPACE")
+	rehearse(t, m, flagsOf(m, "--data-dir", other.Dir), 1, "failed directory .* another cluster")
 
-	unit := fileWith(t, filepath.Join(c.Dir, "rehearsed.service"), "[Service]\nUser=daemon\nExecStart=/usr/bin/etcd --data-dir "+m.Dir+"\n")
 	fileWith(t, filepath.Join(m.Dir, "member", "store", "leftover"), "")
 	enableAuth(t, m)
-	rehearse(t, m, []string{"--user", "app:app", "--unit", unit}, 1,
-		"failed owner .* runs as daemon", "failed directory .* left from an earlier run", "failed conversion .*permission denied")
+	rehearse(t, m, []string{"--user", "app:app"}, 1, "failed directory .* left from an earlier run", "failed conversion .*permission denied")
 }
 
 func TestRehearsalUnderLoad(t *testing.T) {
@@ -136,7 +165,7 @@ func TestRehearsalUnderLoad(t *testing.T) {
 	if old {
 		auth = "warning auth .*--auth-legacy-access"
 	}
-	args := []string{"--user", "root:root", "--", "--data-dir", m.Dir}
+	args := append([]string{"--user", "root:root"}, flagsOf(m)...)
 	rehearse(t, m, args, 0, "ok directory", "ok conversion", auth)
 	rehearse(t, m, append(args, "--auth-legacy-access"), 0, "ok directory", "ok conversion", "ok auth on")
 	if old {

@@ -123,7 +123,7 @@ final class CommandList {
       backup delete --destination /backups --id before-upgrade
       verify --destination /backups --latest
       restore --destination /backups --time 20m --data-dir m1.data
-      rehearse --unit etcd --endpoints 127.0.0.1:2379
+      rehearse --endpoints 127.0.0.1:2379
       import snapshot.db --data-dir m1.data
       export m1.data snapshot.db
       standby --endpoints standby:2379

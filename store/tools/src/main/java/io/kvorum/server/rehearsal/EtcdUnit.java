@@ -3,56 +3,52 @@ package io.kvorum.server.rehearsal;
 import io.kvorum.files.CheckedFiles;
 import io.kvorum.server.base.TextFile;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.Function;
-import java.util.regex.MatchResult;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The flags, the variables and the user with which a systemd unit starts etcd. */
+/** The files of etcd's systemd unit, and the restrictions that Kvorum would inherit from them. */
 final class EtcdUnit {
   /** Where systemd looks for units. The first directory wins. */
   static final List<Path> DIRECTORIES =
-      Stream.of("/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib")
-          .map(root -> Path.of(root, "systemd/system"))
+      Stream.of(
+              "/run/systemd/transient",
+              "/etc/systemd/system",
+              "/run/systemd/system",
+              "/run/systemd/generator",
+              "/usr/local/lib/systemd/system",
+              "/usr/lib/systemd/system",
+              "/lib/systemd/system",
+              "/run/systemd/generator.late")
+          .map(Path::of)
           .toList();
 
-  private static final String QUOTED = "\"((?:\\\\.|[^\"])*+)\"|'([^']*)'";
-  private static final Pattern WORD = Pattern.compile("(?:" + QUOTED + "|\\\\.|\\S)++");
-  private static final Pattern ASSIGNMENT =
-      Pattern.compile("(?m)^\\h*(\\w+)\\h*=\\h*(" + QUOTED + "|.*?)\\h*$");
-
-  final Map<String, String> environment = new HashMap<>();
   final List<Path> files;
   private final Map<String, List<String>> settings = new HashMap<>();
   private final String name;
 
-  /** Reads a unit, given by its name or its path, with its drop-ins and environment files. */
+  /** Reads a unit, given by its name or its path, with its drop-ins. */
   EtcdUnit(String unit, List<Path> directories) throws IOException {
-    name = unit.replaceAll(".*/|\\.service$", "");
+    name = name(unit);
     files = files(unit, new ArrayList<>(directories));
     for (Path file : files) {
-      for (MatchResult line : assignments(file, " ")) {
-        settings.computeIfAbsent(line.group(1), _ -> new ArrayList<>()).add(line.group(2));
+      String text = TextFile.read(file).replaceAll("(?m)^\\h*[#;].*\\R?", "");
+      for (String line : text.replaceAll("\\\\\\R", " ").lines().toList()) {
+        String[] pair = line.strip().split("\\s*=\\s*", 2);
+        if (pair.length == 2) {
+          settings.computeIfAbsent(pair[0], _ -> new ArrayList<>()).add(pair[1]);
+        }
       }
     }
-    for (String word : words(String.join(" ", values("Environment")))) {
-      environment.put(word.split("=", 2)[0], word.substring(word.indexOf('=') + 1));
-    }
-    for (String value : values("EnvironmentFile")) {
-      Path file = Path.of(value.replaceFirst("^-", ""));
-      if (CheckedFiles.exists(file)) {
-        assignments(file, "").forEach(line -> environment.put(line.group(1), bare(line.group(2))));
-      } else if (!value.startsWith("-")) {
-        throw new IOException("the unit " + name + " needs " + file + ", which does not exist");
-      }
-    }
+  }
+
+  static String name(String unit) {
+    return unit.replaceAll(".*/|\\.service$", "");
   }
 
   private List<Path> files(String unit, List<Path> directories) throws IOException {
@@ -79,68 +75,46 @@ final class EtcdUnit {
     return files;
   }
 
-  /** Returns the value of a setting that has only one. */
-  String last(String key, String absent) throws IOException {
-    return values(key).isEmpty() ? absent : values(key).getLast();
-  }
-
-  /** Returns the words after etcd's name, which may follow that of a wrapper or a shell. */
-  List<String> flags() throws IOException {
-    List<String> command = new ArrayList<>();
-    for (String word : words(String.join(" ", values("ExecStart")))) {
-      String expanded =
-          replace(word, "\\$\\{?(\\w+)}?", m -> environment.getOrDefault(m.group(1), ""));
-      boolean split = word.matches("\\$\\w+") || String.join(" ", command).matches("\\S*sh -c");
-      command.addAll(split ? words(expanded) : List.of(expanded));
-    }
-    for (int i = 0; i < command.size(); i++) {
-      // After a flag, such a word may be a directory or the name of a container.
-      if (command.get(i).startsWith("--")) {
-        break;
-      } else if (command.get(i).matches("(.*/)?etcd[\\d.-]*")) {
-        return command.subList(i + 1, command.size());
-      }
-    }
-    throw new IOException(
-        "ExecStart of " + name + " does not start etcd directly; add its flags after --");
-  }
-
-  /** An empty assignment discards the earlier ones. */
-  private List<String> values(String key) throws IOException {
-    List<String> all = settings.getOrDefault(key, List.of());
-    String host = TextFile.read(Path.of("/proc/sys/kernel/hostname")).strip();
-    Function<MatchResult, String> specifier =
-        match ->
-            switch (match.group(1)) {
-              case "%" -> "%";
-              case "H" -> host;
-              case "l" -> host.split("\\.", 2)[0];
-              case "N" -> name;
-              case "p" -> name.replaceFirst("@.*", "");
-              case "i" -> name.replaceFirst("[^@]*@?", "");
-              case "S" -> "/var/lib";
-              default -> match.group();
-            };
-    return all.subList(all.lastIndexOf("") + 1, all.size()).stream()
-        .map(value -> replace(value, "%(.)", specifier))
+  /** Returns the environment files, of which Debian's is named after the unit. */
+  List<Path> environmentFiles() {
+    return values("EnvironmentFile").stream()
+        .map(value -> Path.of(value.replaceFirst("^-", "").replace("%p", name)))
         .toList();
   }
 
-  /** The joint replaces the backslash at the end of a continued line. */
-  private static List<MatchResult> assignments(Path file, String joint) throws IOException {
-    String text = TextFile.read(file).replaceAll("(?m)^\\h*[#;].*\\R?", "");
-    return ASSIGNMENT.matcher(text.replaceAll("\\\\\\R", joint)).results().toList();
+  boolean stopsJitCompiler() {
+    List<String> values = values("MemoryDenyWriteExecute");
+    return !values.isEmpty() && values.getLast().matches("(?i)1|y|yes|t|true|on");
   }
 
-  private static List<String> words(String text) {
-    return WORD.matcher(text).results().map(word -> bare(word.group())).toList();
+  /** Returns whether the unit forbids executing this file. The longest path that matches counts. */
+  boolean forbids(Path program) throws IOException {
+    return longestMatch("NoExecPaths", program) > longestMatch("ExecPaths", program);
   }
 
-  private static String bare(String word) {
-    return word.replaceAll("(?<!\\\\)(?:" + QUOTED + ")", "$1$2").replaceAll("\\\\(.)", "$1");
+  private int longestMatch(String key, Path program) throws IOException {
+    int longest = -1;
+    for (String word : String.join(" ", values(key)).split("\\s+", -1)) {
+      Path path = Path.of(word.replaceAll("^\"?[-+]*|\"$", ""));
+      if (path.isAbsolute() && Files.exists(path) && program.startsWith(path.toRealPath())) {
+        longest = Math.max(longest, path.toRealPath().getNameCount());
+      }
+    }
+    return longest;
   }
 
-  private static String replace(String text, String regex, Function<MatchResult, String> by) {
-    return Pattern.compile(regex).matcher(text).replaceAll(by.andThen(Matcher::quoteReplacement));
+  /** Returns the limits that may be too tight for Kvorum, depending on its data and its load. */
+  List<String> limits() {
+    return Stream.of(
+            "MemoryMax", "MemoryLimit", "LimitAS", "LimitNPROC", "TasksMax", "SystemCallFilter")
+        .flatMap(key -> values(key).stream().map(value -> key + "=" + value))
+        .filter(limit -> !limit.matches("\\w+=(infinity|@system-service)"))
+        .toList();
+  }
+
+  /** An empty assignment discards the earlier ones. */
+  private List<String> values(String key) {
+    List<String> all = settings.getOrDefault(key, List.of());
+    return all.subList(all.lastIndexOf("") + 1, all.size());
   }
 }

@@ -6,8 +6,12 @@ import io.kvorum.client.EtcdError;
 import io.kvorum.files.CheckedFiles;
 import io.kvorum.files.FailPoint;
 import io.kvorum.mvcc.VolumeBudget;
+import io.kvorum.protocol.etcdserverpb.ClusterGrpc;
 import io.kvorum.protocol.etcdserverpb.HashKVResponse;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
+import io.kvorum.protocol.etcdserverpb.Member;
+import io.kvorum.protocol.etcdserverpb.MemberListRequest;
+import io.kvorum.protocol.etcdserverpb.MemberListResponse;
 import io.kvorum.protocol.etcdserverpb.StatusRequest;
 import io.kvorum.protocol.etcdserverpb.StatusResponse;
 import io.kvorum.protocol.internal.MachineState;
@@ -22,6 +26,7 @@ import io.kvorum.server.config.ConfigParser;
 import io.kvorum.server.config.FlagTable;
 import io.kvorum.server.config.GoSyntax;
 import io.kvorum.server.config.Parsed;
+import io.kvorum.server.config.ReplacedEtcd;
 import io.kvorum.server.config.ServerConfig;
 import io.kvorum.server.migrate.EtcdImport;
 import io.kvorum.server.migrate.EtcdMemberState;
@@ -42,9 +47,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.UserPrincipal;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -59,20 +71,31 @@ public final class RehearseCommand extends ClientCommand {
   private static final String LEGACY_ACCESS =
       "3\\.([0-4]\\.\\d+|5\\.(1?\\d|2[0-7])|6\\.[0-8])\\b.*";
 
+  private static final Pattern SUPPORTED = Pattern.compile("3\\.([5-7])\\.(\\d+).*");
+
+  private static final boolean IS_JVM =
+      System.getProperty("org.graalvm.nativeimage.imagecode") == null;
+
   private static final String DENIED = ": permission denied; run this as root";
 
-  @Parameters(paramLabel = "FLAG", description = "etcd's flags or its --config-file, after --")
+  @Parameters(
+      paramLabel = "FLAG",
+      description = "flags or a --config-file, after --, in place of those of etcd's process")
   private List<String> flags = List.of();
 
   @Option(
       names = "--unit",
       paramLabel = "UNIT",
-      description = "name or path of etcd's systemd unit")
+      description = "name or path of etcd's systemd unit (default: that of its process)")
   private String unitName;
 
   @Option(names = "--scratch", paramLabel = "DIR", description = "directory for temporary files")
   private Path scratch = Path.of(System.getProperty("java.io.tmpdir"));
 
+  /** The files from which etcd has read its settings when it started. */
+  private final List<Path> settingFiles = new ArrayList<>();
+
+  private Optional<EtcdProcess> process = Optional.empty();
   private Printer printer;
   private int exitCode;
 
@@ -88,58 +111,81 @@ public final class RehearseCommand extends ClientCommand {
   @Override
   protected int run(Printer printer) throws IOException, InterruptedException {
     this.printer = printer;
-    EtcdUnit unit;
-    try {
-      unit = unitName == null ? null : new EtcdUnit(unitName, EtcdUnit.DIRECTORIES);
-    } catch (AccessDeniedException denied) {
-      return fail(FAILED, denied.getFile() + DENIED);
-    }
-    ServerConfig config = config(unit);
-    if (unit != null) {
-      checkUnit(unit, config);
-    }
-    if (config.cluster().forceNew()) {
-      report("warning", "flags", "--force-new-cluster drops the other members; remove it");
-    }
-    check("tls", () -> certificates(config.security()));
-    if (TokenOptions.isJwt(config.auth().token())) {
-      check("jwt", () -> tokenKeys(config.auth().token()));
-    }
     try (Session session = open()) {
       StatusResponse status =
           session.call(
               Session.Kind.LOCAL_READ,
               MaintenanceGrpc.getStatusMethod(),
               StatusRequest.getDefaultInstance());
-      check(
-          "version",
-          () -> {
-            require(
-                status.getVersion().matches("3\\.[5-7]\\..*"),
-                status.getVersion() + " is not 3.5 to 3.7; import a snapshot of an older etcd");
-            return "etcd " + status.getVersion() + " at " + session.lastUsed;
-          });
+      Matcher version = SUPPORTED.matcher(status.getVersion());
+      require(
+          version.matches(),
+          "etcd " + status.getVersion() + " is not 3.5 to 3.7; import a snapshot of an older etcd");
+      report("ok", "version", "etcd " + status.getVersion() + " at " + session.lastUsed);
       for (String problem : status.getErrorsList()) {
         report("warning", "status", "etcd reports " + problem.strip() + "; resolve that first");
       }
-      check("directory", () -> directory(config, status, unit));
-      jobs(config.dataDir(), unit == null ? List.of() : unit.files);
+      process =
+          EtcdProcess.find(Optional.ofNullable(unitName).map(EtcdUnit::name), session.lastUsed);
+      ServerConfig config =
+          config(Integer.parseInt(version.group(1)), Integer.parseInt(version.group(2)));
+      List<Path> unitFiles = checkUnit();
+      if (process.isPresent()) {
+        check("process", () -> unchanged(process.get()));
+      }
+      check("tls", () -> certificates(config.security()));
+      if (TokenOptions.isJwt(config.auth().token())) {
+        check("jwt", () -> tokenKeys(config.auth().token()));
+      }
+      MemberListResponse members =
+          session.call(
+              Session.Kind.LOCAL_READ,
+              ClusterGrpc.getMemberListMethod(),
+              MemberListRequest.getDefaultInstance());
+      check("directory", () -> directory(config, status, members.getMembersList()));
+      jobs(config.dataDir(), unitFiles);
       int member = session.endpoints().indexOf(session.lastUsed);
       try (RemoteCluster etcd = RemoteCluster.of(session.cluster, session.limits, member)) {
         check("conversion", () -> convert(etcd, status, config));
       }
+    } catch (AccessDeniedException denied) {
+      return fail(FAILED, denied.getFile() + DENIED);
     }
     return exitCode;
   }
 
-  private ServerConfig config(EtcdUnit unit) throws IOException {
+  private ServerConfig config(int minor, int patch) throws IOException {
     // A command that is pasted from a manifest begins with the program.
-    List<String> given = flags.stream().dropWhile(word -> word.matches("(.*/)?etcd")).toList();
+    List<String> arguments = flags.stream().dropWhile(word -> word.matches("(.*/)?etcd")).toList();
+    Map<String, String> variables = new HashMap<>();
+    if (process.isPresent()) {
+      variables.putAll(process.get().environment());
+    } else {
+      String unseen =
+          "cannot find etcd's process; run this as root on the member's machine, with that member"
+              + " in --endpoints";
+      require(!flags.isEmpty(), unseen);
+      report("warning", "process", unseen + ". Its variables and its user are not checked");
+    }
+    if (flags.isEmpty()) {
+      arguments = process.orElseThrow().flags();
+    } else {
+      variables.putAll(shell.environment());
+    }
+    Path directory =
+        process.isPresent() ? Files.readSymbolicLink(process.get().path("cwd")) : Path.of("");
+    ConfigParser.FileReader reader =
+        file -> {
+          if (!flags.isEmpty()) {
+            return TextFile.read(file);
+          }
+          settingFiles.add(directory.resolve(file));
+          return TextFile.read(settingFiles.getLast());
+        };
+    var replaced = new ReplacedEtcd(minor, patch, directory.toAbsolutePath());
     Parsed parsed =
-        new ConfigParser(FlagTable.create(), TextFile::read)
-            .parse(
-                unit == null || !flags.isEmpty() ? given : unit.flags(),
-                unit == null ? shell.environment() : unit.environment);
+        new ConfigParser(FlagTable.create(), reader)
+            .parse(arguments, variables, Optional.of(replaced));
     Parsed.Serve serve =
         switch (parsed) {
           case Parsed.Serve accepted -> accepted;
@@ -157,24 +203,75 @@ public final class RehearseCommand extends ClientCommand {
         for (int i = 0; i < notice.keysAndValues().size(); i++) {
           text.append(i % 2 == 0 ? " " : "=").append(notice.keysAndValues().get(i));
         }
-        report("warning", "flags", text.toString());
+        report(notice.isIgnoredByEtcd() ? "failed" : "warning", "flags", text.toString());
       }
+    }
+    if (serve.config().cluster().forceNew()) {
+      report("warning", "flags", "--force-new-cluster drops the other members; remove it");
     }
     return serve.config();
   }
 
-  private void checkUnit(EtcdUnit unit, ServerConfig config) throws IOException {
-    Path working = Path.of(unit.last("WorkingDirectory", "/").replaceFirst("^-", ""));
-    require(
-        config.dataDir().isAbsolute() || Files.isSameFile(working, Path.of(".")),
-        "the unit's data directory is relative, so run this in " + working);
-    if (unit.last("MemoryDenyWriteExecute", "no").matches("yes|true|on|1")) {
-      report("warning", "unit", "MemoryDenyWriteExecute stops a JVM; remove it");
+  /** Returns the unit's files, if there is one. */
+  private List<Path> checkUnit() throws IOException {
+    // A service in which this command runs too does not stop Kvorum.
+    Optional<String> own = new EtcdProcess(ProcessHandle.current()).unit();
+    Optional<String> running =
+        process.flatMap(EtcdProcess::unit).filter(unit -> !own.equals(Optional.of(unit)));
+    Optional<String> name = Optional.ofNullable(unitName).or(() -> running);
+    if (name.isEmpty()) {
+      return List.of();
     }
-    String limit = unit.last("MemoryMax", unit.last("MemoryLimit", "infinity"));
-    if (!limit.equals("infinity")) {
-      report("warning", "unit", "check that the memory limit " + limit + " is enough for Kvorum");
+    EtcdUnit unit = new EtcdUnit(name.get(), EtcdUnit.DIRECTORIES);
+    settingFiles.addAll(unit.files);
+    settingFiles.addAll(unit.environmentFiles());
+    if (IS_JVM && unit.stopsJitCompiler()) {
+      report("failed", "unit", "MemoryDenyWriteExecute stops a JVM; remove it");
     }
+    // A container has other files, but its image is replaced too.
+    Path root = running.isPresent() ? process.orElseThrow().path("root") : Path.of("/");
+    check("unit", () -> programs(unit, root));
+    for (String limit : unit.limits()) {
+      report("warning", "unit", "check that Kvorum can run with " + limit);
+    }
+    return unit.files;
+  }
+
+  /** A member needs the programs and libraries that this command has loaded. */
+  static String programs(EtcdUnit unit, Path root) throws IOException {
+    Set<Path> needed = new TreeSet<>();
+    if (IS_JVM) {
+      needed.add(Path.of("/bin/bash"));
+      needed.add(Path.of(System.getProperty("kvorum.launcher", "/bin/bash")));
+    }
+    for (String mapping : Files.readAllLines(Path.of("/proc/self/maps"))) {
+      if (mapping.matches("\\S+ r-x.* /.*")) {
+        needed.add(Path.of(mapping.substring(mapping.indexOf('/'))));
+      }
+    }
+    needed.removeIf(file -> !Files.exists(file));
+    Set<Path> forbidden = new TreeSet<>();
+    for (Path file : needed) {
+      Path real = file.toRealPath();
+      require(
+          Files.exists(Path.of(root.toString(), real.toString())),
+          "the unit hides " + real + "; see its ProtectHome, InaccessiblePaths and RootDirectory");
+      if (unit.forbids(real)) {
+        forbidden.add(real.getParent());
+      }
+    }
+    require(forbidden.isEmpty(), "NoExecPaths stops Kvorum; add " + forbidden + " to ExecPaths");
+    return "Kvorum's programs are available in " + unit.files.getFirst();
+  }
+
+  /** Kvorum would start with what the files say now, which etcd has never tried. */
+  private String unchanged(EtcdProcess etcd) throws IOException {
+    for (Path file : settingFiles) {
+      require(
+          !Files.exists(file) || !etcd.startedBefore(Files.getLastModifiedTime(file).toInstant()),
+          file + " has changed since etcd started; restart this member, and run this again");
+    }
+    return "etcd runs as process " + etcd.handle().pid();
   }
 
   private static String certificates(ServerConfig.Security security) throws IOException {
@@ -198,15 +295,16 @@ public final class RehearseCommand extends ClientCommand {
     return "Kvorum reads the keys of --auth-token";
   }
 
-  private String directory(ServerConfig config, StatusResponse status, EtcdUnit unit)
+  private String directory(ServerConfig config, StatusResponse status, List<Member> members)
       throws IOException {
     var files = new ConversionFiles(config.dataDir(), WalLocation.of(config), FailPoint.NONE);
     require(
         files.holdsOnlyEtcd(),
         files.member()
-            + " is not etcd's data, or is converted already; run this on the member's machine and"
-            + " in its working directory, with its --unit or its flags");
-    check("owner", () -> owner(files, unit));
+            + " is not etcd's data, or is converted already; if etcd runs in a container, put its"
+            + " flags after --, with the paths of this machine");
+    Path owned = process.map(etcd -> etcd.path("")).orElse(files.snap().resolve("db"));
+    check("owner", () -> owner(files, Files.getOwner(owned)));
     check(
         "space",
         () -> {
@@ -229,6 +327,7 @@ public final class RehearseCommand extends ClientCommand {
           files.etcdWal()
               + " lacks entries of the running member, so it is an older copy; correct the flags,"
               + " or run this again if the disk is slow");
+      check("member", () -> listed(config, members, wal.memberId()));
       check(
           "v2 keys",
           () -> {
@@ -243,17 +342,42 @@ public final class RehearseCommand extends ClientCommand {
     return files.member() + " has an intact WAL, and its files can be set aside";
   }
 
-  private static String owner(ConversionFiles files, EtcdUnit unit) throws IOException {
+  private static String listed(ServerConfig config, List<Member> members, long id)
+      throws IOException {
+    Member listed =
+        members.stream()
+            .filter(member -> member.getID() == id)
+            .findFirst()
+            .orElseThrow(() -> new IOException("the cluster has removed this directory's member"));
+    requireListed("name", List.of(config.name()), List.of(listed.getName()));
+    ServerConfig.Cluster cluster = config.cluster();
+    requireListed(
+        "advertise-client-urls", cluster.advertiseClientUrls(), listed.getClientURLsList());
+    // Nobody connects to the peer URL of a single member, so it is often out of date.
+    if (members.size() > 1) {
+      requireListed(
+          "initial-advertise-peer-urls", cluster.advertisePeerUrls(), listed.getPeerURLsList());
+    }
+    return "the settings match the member list";
+  }
+
+  private static void requireListed(String flag, List<String> given, List<String> listed)
+      throws IOException {
+    require(
+        Set.copyOf(given).equals(Set.copyOf(listed)),
+        "--%s is %s, but the member list has %s; correct the settings, or give all flags after --"
+            .formatted(flag, String.join(",", given), String.join(",", listed)));
+  }
+
+  static String owner(ConversionFiles files, UserPrincipal user) throws IOException {
     Path database = files.snap().resolve("db");
-    String name = unit == null ? Files.getOwner(database).getName() : unit.last("User", "root");
-    UserPrincipal user =
-        database.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName(name);
+    String name = user.getName();
     List<Path> needed = new ArrayList<>(List.of(files.member(), files.snap(), database));
     needed.addAll(EtcdWalDirectory.list(files.etcdWal()));
     for (Path file : needed) {
       UserPrincipal owner = Files.getOwner(file);
       require(
-          owner.equals(user) || name.matches("root|0"),
+          owner.equals(user) || name.equals("root"),
           "%s belongs to %s, but the member runs as %s; change the user, or run chown -R"
               .formatted(file, owner, name));
     }
@@ -352,7 +476,6 @@ public final class RehearseCommand extends ClientCommand {
     try {
       report("ok", name, check.run());
     } catch (IOException | StatusRuntimeException failed) {
-      exitCode = FAILED;
       String advice = failed instanceof AccessDeniedException ? DENIED : "";
       report(
           "failed",
@@ -364,6 +487,9 @@ public final class RehearseCommand extends ClientCommand {
   }
 
   private void report(String result, String check, String message) throws IOException {
+    if (result.equals("failed")) {
+      exitCode = FAILED;
+    }
     JsonObject json = new JsonObject();
     json.addProperty("result", result);
     json.addProperty("check", check);

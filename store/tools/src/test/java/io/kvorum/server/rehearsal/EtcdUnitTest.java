@@ -7,9 +7,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class EtcdUnitTest {
   @TempDir Path root;
@@ -24,94 +25,56 @@ final class EtcdUnitTest {
   }
 
   @Test
-  void debiansUnitTakesItsFlagsAndVariablesFromTheEnvironmentFile() throws IOException {
-    write(
-        "lib/etcd.service",
-        """
-        [Service]
-        Environment=DAEMON_ARGS=
-        Environment=ETCD_NAME=%H
-        Environment=ETCD_DATA_DIR=/var/lib/etcd/default
-        EnvironmentFile=-ROOT/default/%p
-        EnvironmentFile=-ROOT/missing
-        User=etcd
-        #ExecStart=/bin/sh -c "GOMAXPROCS=$(nproc) /usr/bin/etcd $DAEMON_ARGS"
-        ExecStart=/usr/bin/etcd $DAEMON_ARGS
-        """);
-    assertThat(read("etcd").flags()).isEmpty();
-    write(
-        "default/etcd",
-        """
-        # ETCD_NAME="commented"
-        ETCD_DATA_DIR="/srv/my data"
-        ETCD_INITIAL_CLUSTER=a=http://a:2380,\\
-        b=http://b:2380
-        DAEMON_ARGS='--log-level warn
-          --max-txn-ops=5'
-        """);
+  void debiansEnvironmentFileIsNamedAfterTheUnit() throws IOException {
+    write("lib/etcd.service", "[Service]\nEnvironmentFile=-/etc/default/%p\n");
 
-    EtcdUnit unit = read("etcd.service");
-
-    assertThat(unit.last("User", "root")).isEqualTo("etcd");
-    assertThat(unit.flags()).containsExactly("--log-level", "warn", "--max-txn-ops=5");
-    assertThat(unit.environment)
-        .containsEntry("ETCD_NAME", Files.readString(Path.of("/proc/sys/kernel/hostname")).strip())
-        .containsEntry("ETCD_DATA_DIR", "/srv/my data")
-        .containsEntry("ETCD_INITIAL_CLUSTER", "a=http://a:2380,b=http://b:2380");
+    assertThat(read("etcd.service").environmentFiles())
+        .containsExactly(Path.of("/etc/default/etcd"));
   }
 
   @Test
   void dropInsApplyInTheOrderOfTheirNamesAndCanResetASetting() throws IOException {
-    write("lib/etcd@.service", "[Service]\nEnvironment=OLD=1\nExecStart=/usr/bin/etcd --old\n");
-    write("lib/etcd@.service.d/10-a.conf", "[Service]\nEnvironment=\nEnvironment=A=1 \"B=x y\"\n");
-    write("lib/etcd@.service.d/20-b.conf", "[Service]\nUser=hidden\n");
-    write("etc/etcd@one.service.d/30-c.conf.off", "[Service]\nUser=disabled\n");
-    write(
-        "etc/etcd@one.service.d/20-b.conf",
-        """
-        [Service]
-        Environment=A=2
-        ExecStart=
-        ExecStart=-/usr/bin/nice /opt/etcd \\
-          --name %i \\
-          # --enable-v2 \\
-          --data-dir=/srv/${B} '--log-level'\\
-          $UNSET info
-        """);
+    write("lib/etcd@.service", "[Service]\nMemoryMax=1G\nLimitNPROC=infinity\n");
+    write("lib/etcd@.service.d/10-a.conf", "[Service]\nMemoryMax=\nTasksMax = 20\n");
+    write("lib/etcd@.service.d/20-b.conf", "[Service]\nLimitAS=hidden\n");
+    write("etc/etcd@one.service.d/30-c.conf.off", "[Service]\nLimitAS=disabled\n");
+    write("etc/etcd@one.service.d/20-b.conf", "[Service]\nSystemCallFilter=a\\\n# b \\\nc\n");
 
-    EtcdUnit unit = read("etcd@one");
+    assertThat(read("etcd@one").limits()).containsExactly("TasksMax=20", "SystemCallFilter=a c");
+  }
 
-    assertThat(unit.last("User", "root")).isEqualTo("root");
-    assertThat(unit.environment).isEqualTo(Map.of("A", "2", "B", "x y"));
-    assertThat(unit.flags())
-        .containsExactly("--name", "one", "--data-dir=/srv/x y", "--log-level", "info");
+  @ParameterizedTest
+  @CsvSource({"True,true", "YES,true", "y,true", "1,true", "on,true", "no,false", "'',false"})
+  void aBooleanCountsInEverySpelling(String value, boolean stops) throws IOException {
+    write("elsewhere/etcd.service", "[Service]\nMemoryDenyWriteExecute=yes\n");
+    write("elsewhere/etcd.service.d/a.conf", "[Service]\nMemoryDenyWriteExecute=" + value);
+
+    assertThat(read(root + "/elsewhere/etcd.service").stopsJitCompiler()).isEqualTo(stops);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'',                    '',                       false",
+    "/,                     '',                       true",
+    "/,                     ROOT/bin/etcd,            true",
+    "/,                     -ROOT/missing ROOT/bin,   false",
+    "/,                     ROOT/link,                false",
+    "/ -ROOT/bin/java,      ROOT/bin,                 true",
+    "ROOT/bin/etcd,         '',                       false"
+  })
+  void theLongestPathDecidesWhetherAProgramMayRun(String denied, String allowed, boolean forbids)
+      throws IOException {
+    write("bin/etcd", "");
+    write("bin/java", "");
+    Files.createSymbolicLink(root.resolve("link"), root.resolve("bin"));
+    write("etc/etcd.service", "[Service]\nNoExecPaths=" + denied + "\nExecPaths=" + allowed);
+
+    assertThat(read("etcd").forbids(root.resolve("bin/java").toRealPath())).isEqualTo(forbids);
   }
 
   @Test
-  void aShellAroundEtcdIsLookedInto() throws IOException {
-    write(
-        "elsewhere/etcd.service",
-        """
-        [Service]
-        Environment=ETCD_NAME=one
-        ExecStart=/bin/bash -c "GOMAXPROCS=$(nproc) /usr/bin/etcd --name=\\"${ETCD_NAME}\\""
-        """);
-    write("elsewhere/etcd.service.d/user.conf", "[Service]\nUser=etcd\n");
-
-    EtcdUnit unit = read(root + "/elsewhere/etcd.service");
-
-    assertThat(unit.flags()).containsExactly("--name=one");
-    assertThat(unit.last("User", "root")).isEqualTo("etcd");
-  }
-
-  @Test
-  void whatCannotBeReadIsNamed() throws IOException {
-    write("etc/wrapped.service", "[Service]\nExecStart=/opt/start.sh --data /var/lib/etcd\n");
-    write("etc/needy.service", "[Service]\nEnvironmentFile=ROOT/missing\n");
-
+  void aMissingUnitIsNamed() {
     assertThatThrownBy(() -> read("etcd")).hasMessageContaining("there is no unit etcd");
     assertThatThrownBy(() -> read(root + "/etcd")).hasMessageContaining("there is no unit");
-    assertThatThrownBy(() -> read("wrapped").flags()).hasMessageContaining("flags after --");
-    assertThatThrownBy(() -> read("needy")).hasMessageContaining("missing, which does not exist");
   }
 }
