@@ -19,6 +19,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -39,6 +40,7 @@ public final class DestinationOptions {
 
   @Mixin private BucketOptions bucket;
 
+  Consumer<String> warnings = _ -> {};
   final InstantSource clock;
   private final UnaryOperator<ObjectStore> storage;
 
@@ -119,6 +121,6 @@ public final class DestinationOptions {
 
   /** @throws IllegalArgumentException when the limit is negative */
   public Settings settings(FailPoint failPoint) {
-    return new Settings(RateLimit.of(throttle), clock, new SecureRandom(), failPoint, bucket.flags());
+    return new Settings(RateLimit.of(throttle), clock, new SecureRandom(), failPoint, bucket.flags(), warnings);
   }
 }

@@ -54,7 +54,7 @@ public record Selection(Chain chain, Target target, HistoryBackups history, int 
     List<PublishedBackup> backups = listing.backups();
     Chain chain = id == null ? ChainSelector.choose(backups, Optional.ofNullable(cluster), target) : Chain.endingAt(backups, id);
     if (newest) {
-      repository.requireNoNewer(chain.last(), published, listing);
+      repository.requireNoNewer(chain.last(), Optional.ofNullable(cluster), published, listing);
     }
     HistoryBackups history = HistoryBackups.containing(backups, chain.last());
     if (cluster != null && !ChainSelector.isNamed(history, cluster)) {

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
@@ -32,15 +33,19 @@ import java.util.stream.Collectors;
 record MissingManifests(ObjectStore store, Manifests manifests) {
   private static final String PREFIX = "held/";
   private static final String PUBLISHED = "published/";
+  private static final String UNLISTED =
+      "cannot write the lists that protect a backup's files if its manifest goes missing; the next"
+          + " full backup or prune tries again: ";
 
-  void afterPublishing(BackupManifest manifest) {
+  void afterPublishing(BackupManifest manifest, Consumer<String> warnings) {
     try {
       writeList(manifest);
     } catch (IOException failure) {
       // The backup is complete, so a disk that has just become full must not fail it.
+      warnings.accept(UNLISTED + failure.getMessage());
     }
     if (manifest.previous().isEmpty()) {
-      completeLists();
+      completeLists(warnings);
     }
   }
 
@@ -67,7 +72,7 @@ record MissingManifests(ObjectStore store, Manifests manifests) {
   }
 
   /** Writes the lists that an early release, a crash or a full disk has left out. */
-  void completeLists() {
+  void completeLists(Consumer<String> warnings) {
     try {
       Set<String> listed = published().keySet();
       List<PublishedBackup> unlisted = new ArrayList<>(manifests.list().backups());
@@ -78,7 +83,8 @@ record MissingManifests(ObjectStore store, Manifests manifests) {
         ParallelRequests.forEach(store, unlisted, this::writeLateList);
       }
     } catch (IOException | UncheckedIOException failure) {
-      // The next run tries again. A full disk must fail neither a complete backup nor a prune.
+      // A full disk must fail neither a complete backup nor a prune.
+      warnings.accept(UNLISTED + failure.getMessage());
     }
   }
 

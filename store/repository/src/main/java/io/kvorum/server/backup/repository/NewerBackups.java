@@ -4,8 +4,10 @@ import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.Repository.Listing;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -14,27 +16,38 @@ import java.util.TreeMap;
  * <ol>
  *   <li>An unreadable manifest, a list in {@code published/} and a delta each show a backup that
  *       the listing may lack.
- *   <li>Such a backup is older only if it is known to have existed before the chosen one began. A
- *       copy of a repository has later file times, which therefore prove nothing.
+ *   <li>A backup that a delta of another cluster continues belongs to that cluster.
+ *   <li>Any other backup is older only if it is known to have existed before the chosen one began.
+ *       A copy of a repository has later file times, which therefore prove nothing.
  * </ol>
  */
 record NewerBackups(ObjectStore store, Manifests manifests) {
   /**
+   * @param cluster the id that has limited the choice
    * @param published the lists in {@code published/}, from before the listing
    * @throws BackupException {@code CONTENT_CORRUPT} if a backup that cannot be read may be newer
    */
-  void requireNone(PublishedBackup chosen, Map<String, Instant> published, Listing listing)
+  void requireNone(
+      PublishedBackup chosen,
+      Optional<String> cluster,
+      Map<String, Instant> published,
+      Listing listing)
       throws IOException {
     Map<String, Instant> existedAt = new TreeMap<>(published);
     for (String id : listing.damaged().keySet()) {
       storedAt(id).ifPresent(time -> existedAt.merge(id, time, NewerBackups::earlier));
     }
+    Set<String> own = new HashSet<>();
+    ChainSelector.oneCluster(HistoryBackups.group(listing.backups()), cluster, "")
+        .forEach(history -> history.backups().forEach(backup -> own.add(backup.id())));
     for (PublishedBackup delta : listing.backups()) {
-      Instant began = delta.manifest().startedAt();
-      delta
-          .manifest()
-          .previous()
-          .ifPresent(link -> existedAt.merge(link.id(), began, NewerBackups::earlier));
+      Optional<String> previous = delta.manifest().previous().map(link -> link.id());
+      if (own.contains(delta.id())) {
+        Instant began = delta.manifest().startedAt();
+        previous.ifPresent(id -> existedAt.merge(id, began, NewerBackups::earlier));
+      } else {
+        previous.ifPresent(existedAt::remove);
+      }
     }
     listing.backups().forEach(backup -> existedAt.remove(backup.id()));
     if (existedAt.isEmpty()) {

@@ -514,7 +514,7 @@ public final class Repository implements AutoCloseable {
       }
       throw e;
     }
-    new MissingManifests(store, manifests).afterPublishing(manifest);
+    new MissingManifests(store, manifests).afterPublishing(manifest, settings.warnings());
     references = null;
     added.removeAll(Manifests.sizes(manifest).keySet());
     return same(manifests.require(manifest.id()), document);
@@ -605,8 +605,8 @@ public final class Repository implements AutoCloseable {
   }
 
   /** See {@link NewerBackups}. */
-  public void requireNoNewer(PublishedBackup chosen, Map<String, Instant> publishedTimes, Listing listing) throws IOException {
-    new NewerBackups(store, manifests).requireNone(chosen, publishedTimes, listing);
+  public void requireNoNewer(PublishedBackup chosen, Optional<String> cluster, Map<String, Instant> publishedTimes, Listing listing) throws IOException {
+    new NewerBackups(store, manifests).requireNone(chosen, cluster, publishedTimes, listing);
   }
 
   /** Forgets that files of a chain were damaged, after all of them were read intact. Somebody has put good copies back. */

@@ -287,7 +287,7 @@ final class Retention {
         }
       }
     }
-    missing.completeLists();
+    missing.completeLists(settings.warnings());
     if (refused) {
       throw missing.refusal();
     }

@@ -4,6 +4,7 @@ import io.kvorum.files.FailPoint;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * What a repository takes from outside.
@@ -13,9 +14,10 @@ import java.util.List;
  * @param random for the ids of repositories and the salts of the encryption
  * @param failPoint told the names of {@link BackupFailPoints}
  * @param flags the options beside {@code --destination} that a printed command needs for this repository
+ * @param warnings told of failures that do not fail the command
  */
-public record Settings(RateLimit limit, InstantSource clock, SecureRandom random, FailPoint failPoint, List<String> flags) {
+public record Settings(RateLimit limit, InstantSource clock, SecureRandom random, FailPoint failPoint, List<String> flags, Consumer<String> warnings) {
   public static Settings of(RateLimit limit) {
-    return new Settings(limit, InstantSource.system(), new SecureRandom(), FailPoint.NONE, List.of());
+    return new Settings(limit, InstantSource.system(), new SecureRandom(), FailPoint.NONE, List.of(), _ -> {});
   }
 }

@@ -41,7 +41,7 @@ public final class Backups {
   }
 
   static Settings settings(InstantSource clock, FailPoint failPoint) {
-    return new Settings(RateLimit.NONE, clock, new SecureRandom(), failPoint, List.of());
+    return new Settings(RateLimit.NONE, clock, new SecureRandom(), failPoint, List.of(), _ -> {});
   }
 
   public static byte[] bytes(long seed, int length) {

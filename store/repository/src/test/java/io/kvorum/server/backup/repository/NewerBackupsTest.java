@@ -40,11 +40,15 @@ class NewerBackupsTest {
   }
 
   private void requireLatest() throws IOException {
+    requireLatest(Optional.empty());
+  }
+
+  private void requireLatest(Optional<String> cluster) throws IOException {
     Repository repository = open();
     Map<String, Instant> published = repository.publishedTimes();
     Repository.Listing listing = repository.backups();
-    Chain chain = ChainSelector.choose(listing.backups(), Optional.empty(), new Target.Latest());
-    repository.requireNoNewer(chain.last(), published, listing);
+    Chain chain = ChainSelector.choose(listing.backups(), cluster, new Target.Latest());
+    repository.requireNoNewer(chain.last(), cluster, published, listing);
   }
 
   private void spoil(String id, String how) {
@@ -71,6 +75,36 @@ class NewerBackupsTest {
     assertThatCode(this::requireLatest).doesNotThrowAnyException();
     store.items.replaceAll((_, item) -> new MemoryStore.Item(item.bytes(), now.plusSeconds(60)));
     assertThatThrownBy(this::requireLatest).hasMessageContaining("--id newest ");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"missing", "truncated"})
+  void aNewerBackupDoesNotMatterIfADeltaShowsThatItIsOfAnotherCluster(String how)
+      throws IOException {
+    Repository repository = open();
+    PublishedBackup full = publish(repository, foreign(Backups.full(repository, "other", 9, 9)));
+    publish(repository, foreign(Backups.delta(repository, "next", new Chain(List.of(full)))));
+    spoil("other", how);
+    assertThatCode(() -> requireLatest(Optional.of("aa"))).doesNotThrowAnyException();
+    spoil("next", how);
+    assertThatThrownBy(() -> requireLatest(Optional.of("aa"))).hasMessageContaining("--id newest ");
+  }
+
+  private static BackupManifest foreign(BackupManifest own) {
+    return new BackupManifest(
+        own.id(),
+        own.type(),
+        new BackupManifest.Source("00000000000000cc", "00000000000000dd", "m1", "0.1.0", 1),
+        own.startedAt(),
+        own.completedAt(),
+        own.span(),
+        own.contentHash(),
+        own.previous(),
+        own.segments(),
+        own.log(),
+        own.state(),
+        own.bytes(),
+        own.newBytes());
   }
 
   @Test
