@@ -63,6 +63,11 @@ func (w *world) tryBackup(s *site, kind string) (r result) {
 			"--scratch", w.dir, "--id", b.id, "--type", kind}, w.login("--")...)...)
 		return until(r.code != exitFailed, r)
 	})
+	// A full backup after a hole is complete, although it has the exit code of a gap.
+	var report struct{ OK bool }
+	if r.code == exitDeltaGap && json.Unmarshal([]byte(r.lastLine()), &report) == nil && report.OK {
+		r.code = 0
+	}
 	w.require(ledger.RealRestore, "a backup succeeds or reports a gap", r.code == 0 || r.code == exitDeltaGap, r)
 	if r.code == 0 {
 		b.revision, b.ended = w.reportedRevision(r), time.Now()

@@ -45,6 +45,8 @@ spec:
         env:
         - name: "KVORUM_PROGRESS_JSON"
           value: "true"
+        - name: "KVORUM_BACKUP_WARN_ONLY"
+          value: "true"
         image: "kvorum:1.2.3"
         imagePullPolicy: "IfNotPresent"
         name: "kvorum"

@@ -71,6 +71,8 @@ spec:
               optional: true
         - name: "KVORUM_PROGRESS_JSON"
           value: "true"
+        - name: "KVORUM_BACKUP_WARN_ONLY"
+          value: "true"
         image: "store/kvorum:1.2.3"
         imagePullPolicy: "Never"
         name: "kvorum"

@@ -24,7 +24,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code kvorum backup list}. */
-@Command(name = "list", description = "Lists the backups in a destination, oldest first, and marks those whose files are missing or damaged. The encryption key is optional; with it, the command also verifies that the manifests are authentic.")
+@Command(name = "list", description = "Lists the backups in a destination, oldest first, and marks those whose files are missing or damaged. The exit code is then 4, and 3 for a hole between chains. The encryption key is optional; with it, the command also verifies that the manifests are authentic.")
 public final class BackupListCommand extends RepositoryCommand {
   /** The operator uses the variable, because older releases would refuse the option. */
   private static final String CHAINS = "KVORUM_BACKUP_LIST_CHAINS";
@@ -88,6 +88,8 @@ public final class BackupListCommand extends RepositoryCommand {
       json.addProperty("omittedDeltas", listing.backups().size() - backups.size());
       json.addProperty("brokenBackups", broken.size());
       json.addProperty("unreadableManifests", listing.damaged().size());
+      exitWithIf(!holes.isEmpty(), ResultOptions.GAP);
+      exitWithIf(!broken.isEmpty() || !listing.damaged().isEmpty(), ResultOptions.DIFFERS);
       if (!broken.isEmpty()) {
         err.println("backup list: warning: " + broken.size() + " of " + RetentionOptions.count(listing.backups().size(), "backup") + " cannot be restored; take a new backup" + BackupRun.adviceIfMissing(broken.values()));
       }

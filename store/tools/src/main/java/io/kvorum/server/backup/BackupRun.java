@@ -74,6 +74,7 @@ final class BackupRun {
   private Optional<Chain> closes = Optional.empty();
 
   private boolean closing;
+  private boolean foundBroken;
 
   private final AtomicLong sentBytes = new AtomicLong();
 
@@ -103,6 +104,7 @@ final class BackupRun {
     Repository.Listing listing = newDelta ? repository.recentBackups() : repository.backups();
     known = listing.backups();
     listing.warnings().forEach(warning -> settings.err.println("backup: warning: " + warning));
+    foundBroken = !listing.damaged().isEmpty();
     Optional<PublishedBackup> there = known.stream().filter(backup -> backup.id().equals(settings.id)).findFirst();
     if (there.isPresent()) {
       requireOwn(there.get());
@@ -118,9 +120,15 @@ final class BackupRun {
       if (type == BackupManifest.Type.FULL || !needsFull) {
         throw failed;
       }
+      foundBroken |= failed.reason() == Reason.CONTENT_CORRUPT;
       becomeFull(failed.problem());
       return attempts();
     }
+  }
+
+  /** Whether this run has come across an earlier backup that cannot be restored. */
+  boolean foundBroken() {
+    return foundBroken;
   }
 
   /** Whether this run has failed while it wrote the delta that closes the previous chain. */
@@ -187,6 +195,8 @@ final class BackupRun {
       problem = repository.notContinuable(known).get(last.id());
     }
     if (problem != null) {
+      // An archived file ends a chain too, but breaks no backup.
+      foundBroken |= repository.broken(known).containsKey(last.id());
       becomeFull("the newest chain is broken: " + problem.text() + adviceIfMissing(List.of(problem)));
       return Optional.empty();
     }

@@ -179,6 +179,7 @@ public final class BackupRunCommand extends ClusterBackupCommand {
       plan.requireClockOfCluster(backup.manifest());
       if (repository.listedBackups() > SMALL_REPOSITORY && !isPruningDue(chain)) {
         int broken = metrics.getOrDefault(Gauge.BROKEN, 0L).intValue();
+        exitWithIf(broken > 0, ResultOptions.DIFFERS);
         var nothing = new Repository.Collected(0, 0, 0, 0, now());
         var skipped =
             new Pruning.Result(
@@ -190,6 +191,7 @@ public final class BackupRunCommand extends ClusterBackupCommand {
       }
       Pruning.Result pruned = new Pruning(repository, plan, now()).run(scope, grace, false);
       result.add("pruned", RetentionOptions.report(pruned, false, line -> tell("%s", line)));
+      exitWithIf(pruned.broken() > 0, ResultOptions.DIFFERS);
       report(Map.of(Gauge.BROKEN, (long) pruned.broken(), Gauge.RUN_SUCCESS, 1L));
     }
 

@@ -161,6 +161,8 @@ abstract class ClusterBackupCommand extends RepositoryCommand {
           JsonObject json = BackupCommand.json(backup);
           extendLocks(repository, name, json);
           describeChain(repository, backup, json);
+          exitWithIf(json.has("hole"), ResultOptions.GAP);
+          exitWithIf(run.foundBroken(), ResultOptions.DIFFERS);
           followUp.run(repository, backup, json);
           return json;
         } catch (IOException failed) {

@@ -12,6 +12,9 @@ import picocli.CommandLine.Mixin;
 
 /** What the commands over a repository of backups have in common: where it is, and how what came of them is told. */
 public abstract class RepositoryCommand implements Callable<Integer> {
+  /** For Jobs and units, which take every code but 0 for a failure. Older releases ignore the variable, but would refuse an option. */
+  private static final String WARN_ONLY = "KVORUM_BACKUP_WARN_ONLY";
+
   @Mixin protected DestinationOptions destination;
 
   @Mixin protected ResultOptions result;
@@ -26,6 +29,7 @@ public abstract class RepositoryCommand implements Callable<Integer> {
   protected final Map<String, String> environment;
 
   private final String name;
+  private int finding;
 
   /** @param name in the result, as it is called */
   protected RepositoryCommand(String name, PrintStream out, PrintStream err, Map<String, String> environment) {
@@ -38,7 +42,14 @@ public abstract class RepositoryCommand implements Callable<Integer> {
   /** @return the exit code, see {@link ResultOptions} */
   @Override
   public final Integer call() {
-    return result.run(name, out, err, this::runAndExplain);
+    destination.warnings = warning -> err.println(name + ": warning: " + warning);
+    int code = result.run(name, out, err, this::runAndExplain);
+    return code != 0 || Boolean.parseBoolean(environment.get(WARN_ONLY)) ? code : finding;
+  }
+
+  /** Sets the exit code of a command that succeeds, if it has found a hole or a broken backup. The higher code wins. */
+  final void exitWithIf(boolean found, int code) {
+    finding = Math.max(finding, found ? code : 0);
   }
 
   private JsonObject runAndExplain() throws IOException {

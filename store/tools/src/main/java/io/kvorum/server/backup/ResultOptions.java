@@ -21,6 +21,7 @@ import picocli.CommandLine.Option;
  * How a command tells what came of it: for people, and as one JSON object of at most 4 KiB (what Kubernetes keeps of a termination message) on the last line of standard output and in a file.
  *
  * <p>Exit codes: 0 done; 1 failed; 2 wrong usage; 3 a delta cannot go on; 4 content is not what it should be.
+ * A backup or a listing that has succeeded exits with 3 if it has found a hole, and with 4 if it has found a broken backup.
  */
 public final class ResultOptions {
   static final int FAILED = 1;

@@ -76,7 +76,11 @@ class BackupCoverageTest {
   }
 
   private List<JsonElement> listed(String field) {
-    return world.run(0, "backup", "list").getAsJsonArray("backups").asList().stream()
+    return listed(0, field);
+  }
+
+  private List<JsonElement> listed(int code, String field) {
+    return world.run(code, "backup", "list").getAsJsonArray("backups").asList().stream()
         .map(entry -> entry.getAsJsonObject().get(field))
         .toList();
   }
@@ -138,11 +142,14 @@ class BackupCoverageTest {
     backup("a", "full");
     JsonObject last = backup("b", "delta");
     checkpoint();
-    JsonObject full = fullWithoutOldLog("");
+    JsonObject full = fullWithoutOldLog(3, "");
     assertThat(world.err()).contains("no backup covers");
     assertThat(full.get("holeFromRevision")).isEqualTo(last.get("toRevision"));
     assertThat(full.get("holeToRevision")).isEqualTo(full.get("fromRevision"));
-    assertThat(listed("hole")).containsExactly(null, null, full.get("hole"));
+    assertThat(full.get("ok").getAsBoolean()).isTrue();
+    assertThat(listed(3, "hole")).containsExactly(null, null, full.get("hole"));
+    world.environment = Map.of("KVORUM_BACKUP_WARN_ONLY", "true");
+    assertThat(listed(0, "hole")).containsExactly(null, null, full.get("hole"));
   }
 
   @Test
@@ -150,13 +157,13 @@ class BackupCoverageTest {
     backup("a", "full");
     backup("b", "delta");
     long between = checkpoint();
-    JsonObject full = fullWithoutOldLog("," + member.url);
+    JsonObject full = fullWithoutOldLog(0, "," + member.url);
     assertThat(restore("--revision=" + between).get("id")).isEqualTo(full.get("closingDelta"));
     assertThat(backup("d", "delta").get("previous")).isEqualTo(full.get("id"));
   }
 
   /** The first endpoint has no log before its checkpoint. */
-  private JsonObject fullWithoutOldLog(String otherEndpoints) throws IOException {
+  private JsonObject fullWithoutOldLog(int code, String otherEndpoints) throws IOException {
     AtomicLong checkpoint = new AtomicLong();
     try (BackupProxy proxy =
         new BackupProxy(
@@ -169,7 +176,7 @@ class BackupCoverageTest {
                 throw Status.OUT_OF_RANGE.withDescription("compacted").asRuntimeException();
               }
             })) {
-      return world.run(0, "backup", "--endpoints=" + proxy.url() + otherEndpoints);
+      return world.run(code, "backup", "--endpoints=" + proxy.url() + otherEndpoints);
     }
   }
 

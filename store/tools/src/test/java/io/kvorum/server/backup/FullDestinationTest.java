@@ -80,7 +80,11 @@ class FullDestinationTest {
   }
 
   private void assertRestorable(int backups) {
-    JsonObject listed = world.run(0, "backup", "list");
+    assertRestorable(backups, 0);
+  }
+
+  private void assertRestorable(int backups, int codeOfListing) {
+    JsonObject listed = world.run(codeOfListing, "backup", "list");
     assertThat(listed.getAsJsonArray("backups")).hasSize(backups);
     assertThat(listed.get("brokenBackups").getAsInt()).isZero();
     world.run(0, "verify", "--latest", "--checksums-only");
@@ -248,12 +252,12 @@ class FullDestinationTest {
 
     JsonObject result =
         timer
-            ? run(0, "--keep-last=9")
-            : world.run(0, "backup", "--endpoints=" + member.url, "--scratch=" + scratch);
+            ? run(3, "--keep-last=9")
+            : world.run(3, "backup", "--endpoints=" + member.url, "--scratch=" + scratch);
 
     assertThat(world.err()).contains("the closing delta does not fit");
     assertThat(result.get("holeFromRevision")).isEqualTo(before.get("toRevision"));
-    assertRestorable(5);
+    assertRestorable(5, 3);
   }
 
   @Test

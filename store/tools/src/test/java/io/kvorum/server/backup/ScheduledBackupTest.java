@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -97,7 +98,7 @@ class ScheduledBackupTest {
           } else {
             Files.delete(file);
           }
-          JsonObject listed = world.run(0, "backup", "list");
+          JsonObject listed = world.run(part.isEmpty() ? 0 : 4, "backup", "list");
           assertThat(
                   listed
                       .getAsJsonArray("backups")
@@ -107,12 +108,16 @@ class ScheduledBackupTest {
                       .has("broken"))
               .as("%s: %s", file, listed)
               .isEqualTo(!part.isEmpty());
-          JsonObject taken = backup(world, 0, "--id=c", "--type=" + type);
+          // A full backup reads the earlier manifests, but does not look for their files.
+          boolean unreadable = part.equals("backups") && truncated;
+          boolean finds = type.equals("delta") ? !part.isEmpty() : unreadable;
+          JsonObject taken = backup(world, finds ? 4 : 0, "--id=c", "--type=" + type);
           assertThat(type(taken)).as("%s", file).isEqualTo(part.isEmpty() ? type : "full");
           assertThat(Files.readString(directory.resolve("repository.json")))
               .startsWith("{\"formatVersion\":" + (encrypted ? 2 : 1))
               .endsWith("}");
-          assertThat(type(backup(world, 0, "--id=d", "--type=delta"))).isEqualTo("delta");
+          assertThat(type(backup(world, unreadable ? 4 : 0, "--id=d", "--type=delta")))
+              .isEqualTo("delta");
           world.run(0, "verify", "--id=d", "--scratch=" + temp);
         }
       }
@@ -155,8 +160,34 @@ class ScheduledBackupTest {
     BackupWorld world = new BackupWorld(temp.resolve("repository"));
     backup(world, 0, "--id=a");
     flipLastByte(world.files("log").getFirst());
-    assertThat(type(backup(world, 0, "--id=b", "--type=delta"))).isEqualTo("full");
+    assertThat(type(backup(world, 4, "--id=b", "--type=delta"))).isEqualTo("full");
     world.run(0, "verify", "--id=b", "--scratch=" + temp);
+  }
+
+  @Test
+  void onlyARunThatHasSucceededCanExitWithZeroBesideABrokenBackup() throws Exception {
+    BackupWorld world = new BackupWorld(temp.resolve("repository"));
+    run(world, 0, RARELY, "--keep-last=9");
+    run(world, 0, RARELY, "--keep-last=9");
+    FileTrees.delete(world.repository.resolve("log"));
+    assertThat(run(world, 4, RARELY, "--keep-last=9").get("ok").getAsBoolean()).isTrue();
+    assertThat(type(run(world, 4, RARELY, "--keep-last=9"))).isEqualTo("delta");
+    world.environment = Map.of("KVORUM_BACKUP_WARN_ONLY", "true");
+    run(world, 0, RARELY, "--keep-last=9");
+    flipLastByte(world.files("segments").getFirst());
+    run(world, 4, RARELY, "--keep-last=9", "--verify-every=1ms");
+  }
+
+  @Test
+  void aListOfFilesThatCannotBeWrittenIsReported() throws Exception {
+    BackupWorld world = new BackupWorld(temp.resolve("repository"));
+    backup(world, 0, "--id=a");
+    Path lists = world.repository.resolve("published");
+    Files.delete(lists.resolve("a"));
+    Files.delete(lists);
+    Files.createFile(lists);
+    backup(world, 0, "--id=b");
+    assertThat(world.err()).contains("backup: warning: cannot write the lists");
   }
 
   @Test
@@ -166,7 +197,8 @@ class ScheduledBackupTest {
     for (int broken : List.of(1, 0)) {
       flipLastByte(world.files("segments").getFirst());
       world.run(broken == 1 ? 4 : 0, "verify", "--id=a", "--checksums-only");
-      assertThat(world.run(0, "backup", "list").get("brokenBackups").getAsInt()).isEqualTo(broken);
+      assertThat(world.run(broken == 1 ? 4 : 0, "backup", "list").get("brokenBackups").getAsInt())
+          .isEqualTo(broken);
     }
   }
 
@@ -297,7 +329,7 @@ class ScheduledBackupTest {
     assertThat(Files.readAllLines(file))
         .contains(
             "kvorum_backup_last_success_timestamp_seconds 7", "kvorum_backup_broken_backups 2");
-    assertThat(type(run(world, 0, metrics, RARELY, "--keep-last=1"))).isEqualTo("full");
+    assertThat(type(run(world, 4, metrics, RARELY, "--keep-last=1"))).isEqualTo("full");
     assertThat(world.err()).doesNotContain("deletes old files");
     String neverEmptied = "kvorum_backup_last_found_empty_timestamp_seconds 0";
     assertThat(Files.readAllLines(file))

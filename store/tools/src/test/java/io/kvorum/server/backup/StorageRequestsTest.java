@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LongSummaryStatistics;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -129,6 +130,7 @@ class StorageRequestsTest {
   }
 
   private JsonObject runJobs(String type, int days) {
+    world.environment = Map.of("KVORUM_BACKUP_WARN_ONLY", "true");
     JsonObject result =
         world.run(0, "backup", "--endpoints=" + member.url, "--type=" + type, "--id=" + id(now));
     if (type.equals("full") && now.isAfter(START)) {

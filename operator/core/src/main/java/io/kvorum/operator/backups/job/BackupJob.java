@@ -246,6 +246,10 @@ public final class BackupJob {
     if (work.kind() == Kind.BACKUP || work.kind() == Kind.VERIFY) {
       environment.add(new EnvVar("KVORUM_PROGRESS_JSON", "true", null));
     }
+    if (work.kind() == Kind.BACKUP || work.kind() == Kind.LIST) {
+      // The result names a hole or a broken backup. An exit code for it would fail the Job.
+      environment.add(new EnvVar("KVORUM_BACKUP_WARN_ONLY", "true", null));
+    }
     if (work.kind() == Kind.BACKUP && cluster.getSpec().backup() != null && cluster.getSpec().backup().wantsCompression()) {
       // Older images would refuse the option.
       environment.add(new EnvVar("KVORUM_BACKUP_COMPRESS", "true", null));

@@ -122,8 +122,14 @@ class BackupJobTest {
     for (boolean compress : List.of(true, false)) {
       Job job = backup(Examples.cluster("  backup: {compress: " + compress + "}\n"), storage(PVC), KvorumBackupSpec.Type.FULL, 0);
       assertThat(container(job).getEnv().stream().map(variable -> variable.getName() + "=" + variable.getValue()))
-          .isEqualTo(compress ? List.of("KVORUM_PROGRESS_JSON=true", "KVORUM_BACKUP_COMPRESS=true") : List.of("KVORUM_PROGRESS_JSON=true"));
+          .isEqualTo(compress ? List.of("KVORUM_PROGRESS_JSON=true", "KVORUM_BACKUP_WARN_ONLY=true", "KVORUM_BACKUP_COMPRESS=true") : List.of("KVORUM_PROGRESS_JSON=true", "KVORUM_BACKUP_WARN_ONLY=true"));
     }
+  }
+
+  @Test
+  void aListingThatFindsABrokenBackupDoesNotFailItsJob() {
+    Job job = BackupJob.list(Examples.cluster(""), Examples.DEFAULTS, run(BackupJob.Kind.LIST, storage(PVC)));
+    assertThat(container(job).getEnv()).contains(new EnvVar("KVORUM_BACKUP_WARN_ONLY", "true", null));
   }
 
   @Test
