@@ -127,10 +127,15 @@ record EtcdProcess(ProcessHandle handle) {
 
   /** Returns the name of the systemd service in which the process runs. */
   Optional<String> unit() {
-    // With cgroup v1, systemd's own hierarchy comes before the unified one.
-    return text("cgroup")
+    return unit(text("cgroup"));
+  }
+
+  /** systemd's hierarchy of cgroup v1 comes before the unified one, but may be mounted unused. */
+  static Optional<String> unit(String cgroups) {
+    return cgroups
         .lines()
         .filter(line -> line.contains(":name=systemd:") || line.startsWith("0::"))
+        .filter(line -> !line.endsWith(":/"))
         .findFirst()
         .map(SERVICE::matcher)
         .filter(Matcher::matches)

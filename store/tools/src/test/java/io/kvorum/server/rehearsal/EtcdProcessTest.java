@@ -65,6 +65,16 @@ final class EtcdProcessTest {
     }
   }
 
+  @Test
+  void theUnitIsTheServiceInWhichSystemdKeepsTheProcess() {
+    String service = "0::/system.slice/system-etcd.slice/etcd@a.service\n";
+
+    assertThat(EtcdProcess.unit(service)).contains("etcd@a");
+    assertThat(EtcdProcess.unit("1:name=systemd:/\n" + service)).contains("etcd@a");
+    assertThat(EtcdProcess.unit("1:name=systemd:/kubepods/a\n" + service)).isEmpty();
+    assertThat(EtcdProcess.unit("0::/system.slice/docker-a.scope\n")).isEmpty();
+  }
+
   private static Optional<EtcdProcess> findAt(String endpoint) throws IOException {
     return EtcdProcess.find(Optional.empty(), Address.parse(endpoint, false));
   }
