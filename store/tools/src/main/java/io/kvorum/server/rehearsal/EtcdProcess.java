@@ -142,6 +142,15 @@ record EtcdProcess(ProcessHandle handle) {
         .map(match -> match.group(1));
   }
 
+  /** Returns whether a library can be written to /tmp, and loaded from there. */
+  static boolean loadsFromTmp(List<String> mounts) {
+    // The last mount at a path hides the earlier ones.
+    Map<String, String> options = new HashMap<>();
+    mounts.stream().map(line -> line.split(" ", -1)).forEach(row -> options.put(row[1], row[3]));
+    String ofTmp = options.getOrDefault("/tmp", options.getOrDefault("/", ""));
+    return Stream.of(ofTmp.split(",", -1)).noneMatch(List.of("ro", "noexec")::contains);
+  }
+
   /** Linux rounds the time of the boot down to a second, so the start seems that much earlier. */
   boolean startedBefore(Instant time) {
     return handle.info().startInstant().orElse(time).plusSeconds(2).isBefore(time);

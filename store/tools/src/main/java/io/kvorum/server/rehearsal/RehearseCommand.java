@@ -1,5 +1,7 @@
 package io.kvorum.server.rehearsal;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import com.google.gson.JsonObject;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.EtcdError;
@@ -132,6 +134,7 @@ public final class RehearseCommand extends ClientCommand {
       List<Path> unitFiles = checkUnit();
       if (process.isPresent()) {
         check("process", () -> unchanged(process.get()));
+        checkReadiness(process.get());
       }
       check("tls", () -> certificates(config.security()));
       if (TokenOptions.isJwt(config.auth().token())) {
@@ -262,6 +265,22 @@ public final class RehearseCommand extends ClientCommand {
     }
     require(forbidden.isEmpty(), "NoExecPaths stops Kvorum; add " + forbidden + " to ExecPaths");
     return "Kvorum's programs are available in " + unit.files.getFirst();
+  }
+
+  /** On the JVM, a member needs Netty's native library to tell systemd that it is ready. */
+  private void checkReadiness(EtcdProcess etcd) throws IOException {
+    Map<String, String> variables = etcd.environment();
+    if (IS_JVM
+        && variables.containsKey("NOTIFY_SOCKET")
+        && !variables.getOrDefault("KVORUM_JVM_OPTIONS", "").contains("-Dio.netty.native.workdir=")
+        && !EtcdProcess.loadsFromTmp(Files.readAllLines(etcd.path("mounts"), ISO_8859_1))) {
+      report(
+          "failed",
+          "unit",
+          "/tmp is read-only or noexec, so Kvorum cannot tell systemd that it is ready; name a"
+              + " writable and executable directory in the unit with"
+              + " Environment=KVORUM_JVM_OPTIONS=-Dio.netty.native.workdir=DIR");
+    }
   }
 
   /** Kvorum would start with what the files say now, which etcd has never tried. */

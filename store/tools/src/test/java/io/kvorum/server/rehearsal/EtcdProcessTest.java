@@ -75,6 +75,17 @@ final class EtcdProcessTest {
     assertThat(EtcdProcess.unit("0::/system.slice/docker-a.scope\n")).isEmpty();
   }
 
+  @Test
+  void theLastMountOfTmpOrElseOfTheRootDecidesWhetherALibraryLoads() {
+    String strict = "/dev/a / ext4 ro,relatime 0 0";
+    String writable = "tmpfs /tmp tmpfs rw,errors=remount-ro 0 0";
+    String noexec = "tmpfs /tmp tmpfs rw,noexec 0 0";
+
+    assertThat(EtcdProcess.loadsFromTmp(List.of(strict))).isFalse();
+    assertThat(EtcdProcess.loadsFromTmp(List.of(strict, noexec, writable))).isTrue();
+    assertThat(EtcdProcess.loadsFromTmp(List.of(strict, writable, noexec))).isFalse();
+  }
+
   private static Optional<EtcdProcess> findAt(String endpoint) throws IOException {
     return EtcdProcess.find(Optional.empty(), Address.parse(endpoint, false));
   }
