@@ -75,7 +75,7 @@ public final class ElectionService implements BindableService {
     @Override
     public void observe(LeaderRequest request, StreamObserver<LeaderResponse> answer) {
       PacedStream<LeaderResponse> paced = new PacedStream<>((ServerCallStreamObserver<LeaderResponse>) answer);
-      programs.runWaiting(answer, new Observation(store, new WaitingLine(store, request.getName()), paced));
+      programs.runWaiting(answer, new Observation(store, new WaitingLine(store, request.getName()), paced, programs));
     }
 
     @Override
@@ -89,7 +89,7 @@ public final class ElectionService implements BindableService {
     WaitingLine line = new WaitingLine(store, request.getName());
     WaitingLine.Place place = line.enter(lease, request.getValue());
     try {
-      if (!place.taken() && (place.present().getLease() != lease || !place.present().getValue().equals(request.getValue()))) {
+      if (!place.taken() && !line.has(place, lease, request.getValue())) {
         proclaim(place.key(), place.revision(), lease, request.getValue());
       }
     } catch (RuntimeException refused) {

@@ -15,8 +15,9 @@ final class PacedStream<A> {
     observer.setOnCancelHandler(changes::release);
   }
 
-  /** Sends when the client can take it; fails when it has gone away. */
+  /** Sends, and waits until the client can take more; fails when it has gone away. */
   void send(A answer) {
+    observer.onNext(answer);
     while (!observer.isReady()) {
       if (observer.isCancelled()) {
         throw Status.CANCELLED.withDescription("context canceled").asRuntimeException();
@@ -29,6 +30,5 @@ final class PacedStream<A> {
       }
       changes.drainPermits();
     }
-    observer.onNext(answer);
   }
 }

@@ -1,5 +1,6 @@
 package io.kvorum.server.recipe;
 
+import com.google.protobuf.Message;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -60,6 +61,19 @@ final class Programs {
       return;
     }
     run(observer, program, waiting::decrementAndGet);
+  }
+
+  /** Runs a step that keeps a message while it waits. The message and its encoded copy count as further waiting calls. */
+  <T> T holding(Message message, Supplier<T> step) {
+    long calls = 2L * message.getSerializedSize() / WAITING_BYTES;
+    try {
+      if (calls > 0 && waiting.addAndGet(calls) > waitingMax.getAsLong()) {
+        throw new RecipeException(EtcdError.TOO_MANY_REQUESTS.text());
+      }
+      return step.get();
+    } finally {
+      waiting.addAndGet(-calls);
+    }
   }
 
   private void run(StreamObserver<?> observer, Runnable program, Runnable ended) {

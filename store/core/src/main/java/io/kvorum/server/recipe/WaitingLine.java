@@ -2,6 +2,7 @@ package io.kvorum.server.recipe;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
+import io.kvorum.protocol.etcdserverpb.Compare;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
@@ -36,10 +37,9 @@ final class WaitingLine {
    * @param key stands for it
    * @param revision of the key's creation
    * @param taken made by this call, not found
-   * @param present the key as it was found, null when it was made
-   * @param answer of the transaction
+   * @param answer of the transaction. It has no values, because every waiting call keeps it.
    */
-  record Place(ByteString key, long revision, boolean taken, KeyValue present, TxnResponse answer) {
+  record Place(ByteString key, long revision, boolean taken, TxnResponse answer) {
     /** Whether the one who stands here owned the name at once. A new key is the last one, so a count tells that without a read of the line. */
     boolean isFirst() {
       RangeResponse line = answer.getResponses(1).getResponseRange();
@@ -56,15 +56,23 @@ final class WaitingLine {
             .addCompare(LocalStore.created(key, 0))
             .addSuccess(RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(key).setValue(value).setLease(lease)))
             .addSuccess(count)
-            .addFailure(RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(key)))
-            .addFailure(RequestOp.newBuilder().setRequestRange(oldest()))
+            .addFailure(RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(key).setKeysOnly(true)))
+            .addFailure(RequestOp.newBuilder().setRequestRange(oldest().toBuilder().setKeysOnly(true)))
             .build();
     TxnResponse answer = Untouched.call(() -> store.txn(request));
     if (answer.getSucceeded()) {
-      return new Place(key, answer.getHeader().getRevision(), true, null, answer);
+      return new Place(key, answer.getHeader().getRevision(), true, answer);
     }
     KeyValue present = answer.getResponses(0).getResponseRange().getKvs(0);
-    return new Place(key, present.getCreateRevision(), false, present, answer);
+    return new Place(key, present.getCreateRevision(), false, answer);
+  }
+
+  /** Whether the place's key has this lease and this value. */
+  boolean has(Place place, long lease, ByteString value) {
+    TxnRequest.Builder request = TxnRequest.newBuilder();
+    request.addCompareBuilder().setKey(place.key()).setTarget(Compare.CompareTarget.LEASE).setLease(lease);
+    request.addCompareBuilder().setKey(place.key()).setTarget(Compare.CompareTarget.VALUE).setValue(value);
+    return store.txn(request.build()).getSucceeded();
   }
 
   /**
@@ -74,9 +82,10 @@ final class WaitingLine {
    */
   Optional<ResponseHeader> awaitOwnership(Place place, long lease) {
     awaitTurn(place);
-    RangeResponse own = store.range(RangeRequest.newBuilder().setKey(place.key()).build());
-    boolean held = own.getKvsList().stream().anyMatch(kv -> kv.getCreateRevision() == place.revision() && kv.getLease() == lease);
-    return held ? Optional.of(own.getHeader()) : Optional.empty();
+    TxnRequest.Builder request = TxnRequest.newBuilder().addCompare(LocalStore.created(place.key(), place.revision()));
+    request.addCompareBuilder().setKey(place.key()).setTarget(Compare.CompareTarget.LEASE).setLease(lease);
+    TxnResponse own = store.txn(request.build());
+    return own.getSucceeded() ? Optional.of(own.getHeader()) : Optional.empty();
   }
 
   /** Waits until no key from before the place exists. Only a waiter that knows of none reads the line, and it does so for those behind it too. */
