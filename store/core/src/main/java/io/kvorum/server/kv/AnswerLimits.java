@@ -11,12 +11,17 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.kvorum.mvcc.StoreCorruptException;
+import io.kvorum.protocol.etcdserverpb.AuthRoleGetRequest;
+import io.kvorum.protocol.etcdserverpb.AuthRoleListRequest;
+import io.kvorum.protocol.etcdserverpb.AuthUserGetRequest;
+import io.kvorum.protocol.etcdserverpb.AuthUserListRequest;
 import io.kvorum.protocol.etcdserverpb.DeleteRangeRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseLeasesRequest;
 import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveRequest;
 import io.kvorum.protocol.etcdserverpb.PutRequest;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.TxnRequest;
+import io.kvorum.protocol.v3electionpb.LeaderRequest;
 import io.kvorum.server.apply.ResponseTooLargeException;
 import io.kvorum.server.base.MemoryErrors;
 import io.kvorum.server.front.OutboundBudget;
@@ -96,6 +101,7 @@ public final class AnswerLimits implements ServerInterceptor {
           read = true;
           mayBeLarge = true;
         }
+        case LeaderRequest _, AuthUserGetRequest _, AuthUserListRequest _, AuthRoleGetRequest _, AuthRoleListRequest _ -> read = true;
         default -> {}
       }
     }

@@ -12,6 +12,10 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.etcdserverpb.AuthGrpc;
+import io.kvorum.protocol.etcdserverpb.AuthRoleGetRequest;
+import io.kvorum.protocol.etcdserverpb.AuthRoleListRequest;
+import io.kvorum.protocol.etcdserverpb.AuthUserGetRequest;
+import io.kvorum.protocol.etcdserverpb.AuthUserListRequest;
 import io.kvorum.protocol.etcdserverpb.ClusterGrpc;
 import io.kvorum.protocol.etcdserverpb.KVGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
@@ -28,6 +32,7 @@ import io.kvorum.protocol.v1.QuotasGrpc;
 import io.kvorum.protocol.v1.TimesGrpc;
 import io.kvorum.protocol.v1.UsageGrpc;
 import io.kvorum.protocol.v3electionpb.ElectionGrpc;
+import io.kvorum.protocol.v3electionpb.LeaderRequest;
 import io.kvorum.protocol.v3lockpb.LockGrpc;
 import io.kvorum.server.base.MemoryShares;
 import io.kvorum.server.front.HttpHandler;
@@ -275,7 +280,9 @@ public final class Gateway implements HttpHandler {
     return switch (request) {
       case TxnRequest txn -> txn.getSuccessList().stream().allMatch(Gateway::changesNothing) && txn.getFailureList().stream().allMatch(Gateway::changesNothing);
       case RequestOp op -> op.hasRequestTxn() ? changesNothing(op.getRequestTxn()) : op.hasRequestRange();
-      default -> request instanceof RangeRequest || request instanceof LeaseTimeToLiveRequest || request instanceof LeaseLeasesRequest;
+      case RangeRequest _, LeaseTimeToLiveRequest _, LeaseLeasesRequest _, LeaderRequest _ -> true;
+      case AuthUserGetRequest _, AuthUserListRequest _, AuthRoleGetRequest _, AuthRoleListRequest _ -> true;
+      default -> false;
     };
   }
 
