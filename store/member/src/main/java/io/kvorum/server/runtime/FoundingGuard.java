@@ -27,15 +27,15 @@ final class FoundingGuard implements MessageGuard {
   private static final Log LOG = Log.of(FoundingGuard.class);
   private static final String WAITING =
       "creating no cluster until all members have shown that they have no data; start them. To go"
-          + " on without a member that you know has none, restart another with"
+          + " on without a member that you know has none, restart all others with"
           + " --initial-cluster-wait-for-all=false";
 
-  /** An ordinary start withholds a few votes too. */
-  private static final int WITHHELD_PER_WARNING = 10;
+  /** An ordinary start needs a few messages too. The warning is repeated less and less often. */
+  private static final int MESSAGES_BEFORE_WARNING = 8;
 
   private final MessageGuard first;
   private final Map<Long, String> awaited = new ConcurrentHashMap<>();
-  private final AtomicInteger withheld = new AtomicInteger();
+  private final AtomicInteger received = new AtomicInteger();
 
   /** Batches that {@code first} refuses do not count. */
   FoundingGuard(MessageGuard first, Genesis genesis) {
@@ -70,13 +70,11 @@ final class FoundingGuard implements MessageGuard {
         grants = true;
       }
     }
-    if (awaited.isEmpty() || !grants) {
-      return true;
-    }
-    if (withheld.incrementAndGet() % WITHHELD_PER_WARNING == 0) {
+    int count = messages.isEmpty() ? 0 : received.incrementAndGet();
+    if (!awaited.isEmpty() && count >= MESSAGES_BEFORE_WARNING && Integer.bitCount(count) == 1) {
       LOG.warn(WAITING, "waiting-for", awaitedNames());
     }
-    return false;
+    return awaited.isEmpty() || !grants;
   }
 
   @SuppressWarnings("EnumOrdinal") // The peer protocol encodes a type as its ordinal.

@@ -35,9 +35,14 @@ class FoundingGuardTest {
   }
 
   @Test
-  void theFlagOnOneMemberLetsAMajorityGoOn() throws Exception {
+  void theAdviceOfTheWarningLetsAMajorityGoOn() throws Exception {
+    try (Server first = start(0, FAST);
+        Server _ = start(1, FAST)) {
+      assertThatThrownBy(() -> first.serving().get(1, SECONDS))
+          .isInstanceOf(TimeoutException.class);
+    }
     try (Server first = start(0, FAST, "--initial-cluster-wait-for-all=false");
-        Server second = start(1, FAST)) {
+        Server second = start(1, FAST, "--initial-cluster-wait-for-all=false")) {
       first.serving().get(30, SECONDS);
       second.serving().get(30, SECONDS);
     }
