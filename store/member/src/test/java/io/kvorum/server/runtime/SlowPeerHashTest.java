@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -92,10 +93,14 @@ class SlowPeerHashTest {
   private void start(int member, String... flags) throws Exception {
     String name = "m" + member;
     String cluster = "m0=%s,m1=%s,m2=%s".formatted(url(3), url(4), url(5));
+    // A scripted peer grants no votes.
+    String[] all =
+        Stream.concat(Stream.of(flags), Stream.of("--initial-cluster-wait-for-all=false"))
+            .toArray(String[]::new);
     members.add(
         Server.start(
             MemberFlags.config(
-                name, temp.resolve(name), url(member), url(3 + member), cluster, flags)));
+                name, temp.resolve(name), url(member), url(3 + member), cluster, all)));
   }
 
   private KVGrpc.KVBlockingStub kv(int member) {

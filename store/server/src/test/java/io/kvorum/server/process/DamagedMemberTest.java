@@ -64,6 +64,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("integration")
 class DamagedMemberTest {
   private static final long DEADLINE_SECONDS = 60;
+  private static final String MAJORITY_FOUNDS = "--initial-cluster-wait-for-all=false";
   private static final String KEY = "account";
   private static final String VALUE = "BALANCE=1000";
 
@@ -305,8 +306,8 @@ class DamagedMemberTest {
   void two_members_with_damaged_logs_repair_each_other_by_entries_and_by_a_snapshot()
       throws Exception {
     size = 3;
-    start(0);
-    start(1);
+    start(0, MAJORITY_FOUNDS);
+    start(1, MAJORITY_FOUNDS);
     put(0, KEY, VALUE);
     put(1, "other", "SECOND=2");
     put(0, "last", "");
@@ -346,8 +347,10 @@ class DamagedMemberTest {
 
   private void writeWhileOneIsDown(String... flags) throws Exception {
     size = 3;
-    start(0, flags);
-    start(1, flags);
+    String[] majority = Arrays.copyOf(flags, flags.length + 1);
+    majority[flags.length] = MAJORITY_FOUNDS;
+    start(0, majority);
+    start(1, majority);
     put(0, KEY, VALUE);
     // More than the log keeps in memory, and than its first two files hold.
     for (int i = 0; i < 12; i++) {

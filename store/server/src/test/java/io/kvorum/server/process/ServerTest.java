@@ -219,7 +219,9 @@ class ServerTest {
   void a_forced_member_with_a_token_is_another_cluster_from_then_on() throws Exception {
     start(0, 3);
     Server second = start(1, 3);
+    Server third = start(2, 3);
     kv(0).put(put("kept", "yes"));
+    stop(third);
     long before = status(0).getHeader().getClusterId();
     stop(second);
     stop(running.getFirst());
@@ -243,7 +245,9 @@ class ServerTest {
   void a_member_that_joins_a_forced_one_knows_nothing_of_those_that_were_dropped() throws Exception {
     start(0, 3);
     Server second = start(1, 3);
+    Server third = start(2, 3);
     kv(0).put(put("kept", "yes"));
+    stop(third);
     stop(second);
     stop(running.getFirst());
     start(0, 3, "--force-new-cluster", "--force-new-cluster-token=recovery");
@@ -268,7 +272,9 @@ class ServerTest {
   void a_member_that_restarts_without_a_quorum_serves_what_needs_none() throws Exception {
     Server first = start(0, 3, "--election-timeout=500", "--heartbeat-interval=50");
     Server second = start(1, 3, "--election-timeout=500", "--heartbeat-interval=50");
+    Server third = start(2, 3, "--election-timeout=500", "--heartbeat-interval=50");
     kv(0).put(put("k", "v"));
+    stop(third);
     stop(second);
     stop(first);
     start(0, 3, "--election-timeout=500", "--heartbeat-interval=50");
