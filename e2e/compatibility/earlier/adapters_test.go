@@ -8,6 +8,9 @@ type adapter struct {
 
 func adapters() []adapter {
 	return []adapter{
+		{scope{"0.7.0 0.8.0", toolsTests}, []edit{
+			{"FailedCallsTest.java", `genesis, 1, 0, false)`, `genesis, 1, io.kvorum.protocol.internal.MachineState.getDefaultInstance())`},
+		}},
 		// These waited for a mirror's probe. Two of them now fail, and would otherwise take minutes to do so.
 		{scope{"0.8.0", serverTests}, []edit{
 			{"OwnSourceTest.java", `run(to.url, "history", probe).output().lines().count() > sent + 1`, `run(to.url, "get", key).output().contains("following")`},

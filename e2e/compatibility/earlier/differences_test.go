@@ -14,7 +14,55 @@ type difference struct {
 
 func differences() []difference {
 	const kubernetes = "UndoKubernetesTest.java"
+	const keep, majority = `"--bump-revision=0", `, `"--initial-cluster-wait-for-all=false"`
 	return []difference{
+		{
+			scope:     scope{"0.7.0 0.8.0", toolsTests},
+			checklist: "Ask the running cluster for its revision",
+			tests: []string{
+				"BackupCommandsTest.leases_users_alarms_and_the_new_identity",
+				"StandbyBackupTest.aChainRestoresEveryRevisionOfALargeEntryAndContinuesAcrossGaps",
+			},
+			edits: []edit{
+				{"BackupCommandsTest.java",
+					`assertThat(restored.get("revision").getAsLong()).isEqualTo(restored.get("restoredRevision").getAsLong() + 1_000_000_000L);`,
+					`assertThat(restored.has("revision")).isFalse();`},
+				{"StandbyBackupTest.java", `.contains("2000000022")`, `.contains("\"restoredRevision\":22")`},
+			},
+		},
+		{
+			scope:     scope{"0.7.0 0.8.0", toolsTests},
+			checklist: "that must keep its revisions",
+			tests: []string{
+				"ExportCommandTest.a_killed_and_a_stopped_member_give_all_that_was_acknowledged",
+				"ImportCommandTest.a_member_serves_what_was_imported",
+				"ImportCommandTest.wrong_options",
+				"MirrorTest.goes_on_behind_an_imported_snapshot",
+			},
+			edits: []edit{
+				{"ExportCommandTest.java", `"--data-dir", temp.resolve("again")`, keep + `"--data-dir", temp.resolve("again")`},
+				{"ImportCommandTest.java", `data.toString(), "--initial-cluster-token=other"`, `data.toString(), ` + keep + `"--initial-cluster-token=other"`},
+				{"ImportCommandTest.java",
+					`"--bump-revision=5", "--data-dir", temp.resolve("m0").toString())).isEqualTo(2)`,
+					`"--bump-revision=-5", "--data-dir", temp.resolve("m0").toString())).isEqualTo(1)`},
+				{"ImportCommandTest.java", "must be given together", "must be between 0 and"},
+				{"MirrorTest.java", `.execute(file.toString(), "--data-dir"`, `.execute(file.toString(), ` + keep + `"--data-dir"`},
+			},
+		},
+		{
+			scope:     scope{"0.7.0 0.8.0", serverTests},
+			checklist: "Start all members of a new cluster before you wait",
+			tests: []string{
+				"ServerTest.a_forced_member_with_a_token_is_another_cluster_from_then_on",
+				"ServerTest.a_member_that_joins_a_forced_one_knows_nothing_of_those_that_were_dropped",
+				"ServerTest.a_member_that_restarts_without_a_quorum_serves_what_needs_none",
+			},
+			edits: []edit{
+				{"ServerTest.java", "start(0, 3);\n    Server second = start(1, 3);", "start(0, 3, " + majority + ");\n    Server second = start(1, 3, " + majority + ");"},
+				{"ServerTest.java", `= start(0, 3, "--election-timeout=500"`, `= start(0, 3, ` + majority + `, "--election-timeout=500"`},
+				{"ServerTest.java", `= start(1, 3, "--election-timeout=500"`, `= start(1, 3, ` + majority + `, "--election-timeout=500"`},
+			},
+		},
 		{
 			scope:     scope{"0.7.0 0.8.0", toolsTests},
 			checklist: "`--latest` now fails if a newer backup may be unreadable or missing",
