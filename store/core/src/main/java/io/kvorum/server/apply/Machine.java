@@ -266,7 +266,7 @@ public final class Machine implements StateMachine {
 
   @Override
   public boolean wantsCheckpoint(long logBytesSinceCheckpoint) {
-    return parts.store().wantsCheckpoint() || logBytesSinceCheckpoint >= CHECKPOINT_LOG_BYTES && parts.store().prepareCheckpoint();
+    return skip.needsCheckpoint() || parts.store().wantsCheckpoint() || logBytesSinceCheckpoint >= CHECKPOINT_LOG_BYTES && parts.store().prepareCheckpoint();
   }
 
   @Override
@@ -284,6 +284,7 @@ public final class Machine implements StateMachine {
     if (appliedPosition.index() != appliedIndex) {
       throw new IllegalArgumentException("a checkpoint at " + appliedPosition.index() + " of a state at " + appliedIndex);
     }
+    skip.checkpointed();
     return parts.leases().serializeWith(save(parts.allButLeases()));
   }
 

@@ -27,6 +27,7 @@ public final class RevisionSkip implements MachinePart {
   private final Machine.Parts parts;
   private volatile long dueBump;
   private volatile boolean dueCompaction;
+  private boolean unsaved;
 
   RevisionSkip(Writes writes, Machine.Parts parts) {
     this.writes = writes;
@@ -53,6 +54,7 @@ public final class RevisionSkip implements MachinePart {
 
   /** Does what is due, if anything. A standby keeps the revisions of its source. */
   void apply(long nowMillis) {
+    unsaved |= isDue();
     boolean standby = parts.standby().get().getActive();
     if (!standby && dueBump > 0) {
       long target = target(writes.revision(), dueBump, nowMillis);
@@ -62,6 +64,18 @@ public final class RevisionSkip implements MachinePart {
     }
     dueBump = 0;
     dueCompaction = false;
+  }
+
+  /**
+   * Whether the newest checkpoint is from before the skip. A full backup begins at that checkpoint,
+   * and would claim the skipped revisions, which belong to the old cluster.
+   */
+  boolean needsCheckpoint() {
+    return unsaved;
+  }
+
+  void checkpointed() {
+    unsaved = false;
   }
 
   /** Skips and compacts, whether or not that was due. */

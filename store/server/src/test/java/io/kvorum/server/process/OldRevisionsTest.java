@@ -129,6 +129,24 @@ class OldRevisionsTest {
     }
   }
 
+  @Test
+  void theBackupOfARestoredClusterClaimsNoRevisionOfTheOldOne() throws Exception {
+    String backups = "--destination=" + temp.resolve("backups");
+    try (var cluster = new Cluster("first", 1, 1)) {
+      cluster.write();
+      run("backup", backups);
+    }
+    try (var cluster = create("early", 1, "restore", backups, "--revision=" + seen.getFirst())) {
+      cluster.assertNew();
+      run("backup", backups);
+    }
+
+    try (var cluster = create("later", 1, "restore", backups, "--revision=" + seen.get(1))) {
+      assertThat(read(cluster.channels.getFirst(), 0).getKvs(0).getModRevision())
+          .isEqualTo(seen.get(1));
+    }
+  }
+
   private void assertNew(ManagedChannel channel) throws Exception {
     List<Long> old = List.copyOf(seen);
     write(channel);

@@ -118,12 +118,12 @@ class StandbyBackupTest {
         assertThat(restore(0, revision).get("contentHash").getAsLong())
             .as("revision " + revision)
             .isEqualTo(hash));
-    assertThat(
-            world
-                .run(0, "restore", "--revision=22", "--data-dir=" + temp.resolve("bumped"))
-                .toString())
-        .as("a restore begins above the revisions of the promotion")
-        .contains("2000000022");
+    world.run(0, "restore", "--revision=22", "--data-dir=" + temp.resolve("bumped"));
+    try (LoneMember restored = new LoneMember(temp.resolve("bumped"))) {
+      assertThat(BackupWorld.put(restored.channel, "restored", 10))
+          .as("a restore begins above the revisions of the promotion")
+          .isGreaterThan(promoted);
+    }
     for (long skipped : List.of(23L, 41L, 43L, promoted - 2)) {
       assertThat(restore(1, skipped).toString())
           .contains("NotFound", "was never at revision " + skipped);
