@@ -71,9 +71,14 @@ public final class RestartableMember implements AutoCloseable {
         cluster.stream()
             .map(one -> one.root.getFileName() + "=" + one.peerUrl)
             .collect(Collectors.joining(","));
+    // The tests found clusters without one member, and second clusters beside it.
     String[] flags =
         Stream.concat(
-                Stream.of("--election-timeout=1000", "--heartbeat-interval=10"), Stream.of(more))
+                Stream.of(
+                    "--election-timeout=1000",
+                    "--heartbeat-interval=10",
+                    "--initial-cluster-wait-for-all=false"),
+                Stream.of(more))
             .toArray(String[]::new);
     ServerConfig given =
         MemberFlags.config(root.getFileName().toString(), root, clientUrl, peerUrl, members, flags);
