@@ -77,7 +77,8 @@ class HistoryCommandTest {
     assertThat(kvorum("dump-log TEMP/old -w json").output()).startsWith("{\"index\":");
     assertThat(kvorum("dump-log TEMP/old --json").output()).doesNotContain("{");
     assertThat(json("export TEMP/old TEMP/db").get("revision").getAsInt()).isEqualTo(4);
-    assertThat(json("import TEMP/db --data-dir TEMP/m0").get("keys").getAsInt()).isEqualTo(1);
+    assertThat(json("import TEMP/db --bump-revision=0 --data-dir TEMP/m0").get("keys").getAsInt())
+        .isEqualTo(1);
     Files.copy(old.resolve("member/times"), temp.resolve("m0/member/times"));
     start();
     assertThat(kvorum("history a/1").output()).contains("2  unknown", "3  unknown");

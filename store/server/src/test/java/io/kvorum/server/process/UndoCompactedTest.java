@@ -45,7 +45,13 @@ class UndoCompactedTest {
     stop();
     Path old = Files.move(temp.resolve("member"), temp.resolve("old"));
     world.run("export " + old + " " + temp.resolve("db")).output();
-    world.run("import " + temp.resolve("db") + " --data-dir=" + temp.resolve("member")).output();
+    world
+        .run(
+            "import "
+                + temp.resolve("db")
+                + " --bump-revision=0 --data-dir="
+                + temp.resolve("member"))
+        .output();
     start();
   }
 
