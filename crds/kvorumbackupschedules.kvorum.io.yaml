@@ -293,7 +293,7 @@ spec:
                 maxLength: 253
                 type: "string"
               conditions:
-                description: "The conditions Ready and Stalled. They need the cluster's spec.extendedStatus."
+                description: "The conditions Ready and Stalled."
                 items:
                   properties:
                     lastTransitionTime:

@@ -710,7 +710,7 @@ spec:
                 pattern: "^([0-9]{1,6}(ms|s|m|h))+$"
                 type: "string"
               extendedStatus:
-                description: "Adds status.featureLevel and status.operator, status.progress and status.serviceAccountName of the cluster's backups, and status.conditions of its operations and schedules, which deployment tools wait for. The plugin of 0.5.0 and kvorum-operator-api before 0.8.0 cannot read all of these. Default: false."
+                description: "This field is ignored. The operator always writes all status fields and conditions."
                 type: "boolean"
               healing:
                 description: "The automatic repair of unhealthy members."
@@ -2723,7 +2723,7 @@ spec:
                     type: "string"
                 type: "object"
               featureLevel:
-                description: "The feature level that the members last reported. It needs spec.extendedStatus."
+                description: "The feature level that the members last reported."
                 properties:
                   minVersion:
                     description: "The earliest version that is known to support it."
@@ -2902,7 +2902,7 @@ spec:
                 description: "The generation of the spec that was last reconciled. While metadata.generation is higher, the status describes an older spec."
                 type: "integer"
               operator:
-                description: "The operator process that wrote this status. It needs spec.extendedStatus."
+                description: "The operator process that wrote this status."
                 properties:
                   identity:
                     description: "The holder of the leader election Lease."

@@ -28,7 +28,6 @@ spec:
     retention: 1h
   auth:
     enabled: true
-  extendedStatus: true
   backup:
     destination:
       s3:

@@ -495,7 +495,7 @@ spec:
                 - "Verifying"
                 type: "string"
               progress:
-                description: "How much the running Job has processed. It needs the cluster's spec.extendedStatus."
+                description: "How much the running Job has processed."
                 maxLength: 256
                 type: "string"
               reason:
@@ -507,7 +507,7 @@ spec:
                 maxLength: 64
                 type: "string"
               serviceAccountName:
-                description: "The ServiceAccount of the last Job, unless it was the default. It needs the cluster's spec.extendedStatus."
+                description: "The ServiceAccount of the last Job, unless it was the default."
                 maxLength: 253
                 type: "string"
               size:

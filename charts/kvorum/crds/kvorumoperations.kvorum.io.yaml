@@ -214,7 +214,7 @@ spec:
             description: "The observed state. Only the operator writes it."
             properties:
               conditions:
-                description: "The conditions Ready, after a success, and Stalled, after a failure or rejection. They need the cluster's spec.extendedStatus."
+                description: "The conditions Ready, after a success, and Stalled, after a failure or rejection."
                 items:
                   properties:
                     lastTransitionTime:

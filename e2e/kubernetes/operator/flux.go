@@ -43,7 +43,7 @@ type repository struct {
 	applied   map[string]application
 	seen      map[string]synced
 	syncs     int
-	truthful  bool // whether kstatus must be right about operations, which needs extendedStatus
+	truthful  bool // whether kstatus must be right about operations, which the last release gives no conditions by default
 }
 
 // until applies the manifests again and again until the check passes. As Flux does, it retries an apply that has failed.

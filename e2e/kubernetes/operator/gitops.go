@@ -218,7 +218,7 @@ func (p *platform) upgradeExamples() error {
 	if err != nil {
 		return err
 	}
-	// The cluster has had extendedStatus for its whole update.
+	// The new operator has had the whole update to add the conditions.
 	if err := p.agreesWithPhases(); err != nil {
 		return err
 	}

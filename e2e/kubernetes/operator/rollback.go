@@ -61,7 +61,7 @@ func rollback(w *world) error {
 		}),
 		timed("the new version is in use", func() error {
 			return suite.InOrder(
-				func() error { return d.patch(`{"extendedStatus": true, "tls": {"caOverlap": "1h"}}`) },
+				func() error { return d.patch(`{"tls": {"caOverlap": "1h"}}`) },
 				func() error {
 					return w.tool("kubectl", "-n", d.namespace, "wait", "kvc/"+d.name, "--for=jsonpath={.status.featureLevel.number}=2", "--timeout=1m")
 				},

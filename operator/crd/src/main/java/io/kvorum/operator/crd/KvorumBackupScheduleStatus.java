@@ -31,7 +31,7 @@ public record KvorumBackupScheduleStatus(
         @Size(max = Api.MESSAGE)
         String message,
     @JsonPropertyDescription(
-            "The conditions Ready and Stalled." + " They need the cluster's spec.extendedStatus.")
+            "The conditions Ready and Stalled.")
         @Size(max = 8)
         List<Condition> conditions) {
   /** Of a schedule that nobody has looked at. */

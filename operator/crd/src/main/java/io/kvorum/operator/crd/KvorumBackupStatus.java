@@ -52,12 +52,11 @@ public record KvorumBackupStatus(
         @Size(max = Api.MESSAGE)
         String message,
     @JsonPropertyDescription(
-            "How much the running Job has processed. It needs the cluster's spec.extendedStatus.")
+            "How much the running Job has processed.")
         @Size(max = 256)
         String progress,
     @JsonPropertyDescription(
-            "The ServiceAccount of the last Job, unless it was the default. It needs the cluster's"
-                + " spec.extendedStatus.")
+            "The ServiceAccount of the last Job, unless it was the default.")
         @Size(max = Api.NAME)
         String serviceAccountName,
     @JsonPropertyDescription(
@@ -95,7 +94,7 @@ public record KvorumBackupStatus(
   /** Condition, only ever false: no backup covers some writes before this full backup. */
   public static final String CONTIGUOUS = "Contiguous";
 
-  /** Condition that repeats {@link #serviceAccountName} for release 0.5.0. */
+  /** Condition that repeats {@link #serviceAccountName}, which a stored status can lack. */
   public static final String SERVICE_ACCOUNT = "ServiceAccount";
 
   /** Of a backup that nobody has looked at. */

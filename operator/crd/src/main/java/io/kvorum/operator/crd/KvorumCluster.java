@@ -118,9 +118,4 @@ public final class KvorumCluster extends KvorumResource<KvorumClusterSpec, Kvoru
     String given = getSpec().auth().rootCredentialsSecretRef();
     return given == null || given.isEmpty() ? getMetadata().getName() + "-root" : given;
   }
-
-  /** Whether this cluster and its resources get the status fields that released clients reject. */
-  public boolean hasExtendedStatus() {
-    return Boolean.TRUE.equals(getSpec().extendedStatus());
-  }
 }

@@ -164,11 +164,7 @@ public record KvorumClusterSpec(
                 + " kvorum.io/inject. Default: the pods in the cluster's own namespace.")
         InjectionSpec injection,
     @JsonPropertyDescription(
-            "Adds status.featureLevel and status.operator, status.progress and"
-                + " status.serviceAccountName of the cluster's backups, and status.conditions of"
-                + " its operations and schedules, which deployment tools wait for. The plugin of"
-                + " 0.5.0 and kvorum-operator-api before 0.8.0 cannot read all of these."
-                + " Default: false.")
+            "This field is ignored. The operator always writes all status fields and conditions.")
         Boolean extendedStatus) {
 
   /** Quota that the server uses when none is given, in bytes. */

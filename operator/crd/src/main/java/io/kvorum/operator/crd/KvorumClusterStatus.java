@@ -73,10 +73,10 @@ public record KvorumClusterStatus(
     @JsonPropertyDescription("Internal state that the operator keeps across its own restarts.")
         Memory memory,
     @JsonPropertyDescription(
-            "The feature level that the members last reported. It needs spec.extendedStatus.")
+            "The feature level that the members last reported.")
         FeatureLevel featureLevel,
     @JsonPropertyDescription(
-            "The operator process that wrote this status. It needs spec.extendedStatus.")
+            "The operator process that wrote this status.")
         Operator operator) {
   /** Of a cluster that was never looked at. */
   public static final KvorumClusterStatus EMPTY = KvorumClusterStatusBuilder.builder().build();

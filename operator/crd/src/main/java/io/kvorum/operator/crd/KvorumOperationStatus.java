@@ -30,8 +30,7 @@ public record KvorumOperationStatus(
         @Size(max = Api.MESSAGE)
         String reached,
     @JsonPropertyDescription(
-            "The conditions Ready, after a success, and Stalled, after a failure or rejection."
-                + " They need the cluster's spec.extendedStatus.")
+            "The conditions Ready, after a success, and Stalled, after a failure or rejection.")
         @Size(max = 8)
         List<Condition> conditions) {
   /** Of an operation that nobody has looked at. */

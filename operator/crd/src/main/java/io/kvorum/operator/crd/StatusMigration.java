@@ -7,8 +7,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads what 0.5.0 kept in messages, for a status that lacks the field. The operator still writes
- * those messages for that release, and because older CRDs prune the fields.
+ * Reads facts from the messages of conditions, for a stored status that lacks their fields. The
+ * operator 0.8 writes such statuses by default.
  */
 public final class StatusMigration {
   private static final Pattern LEVEL =

@@ -13,9 +13,8 @@ import java.util.Optional;
  * @param status to write
  * @param events what the user is told, in order
  * @param requeueAfter when the next pass is due at the latest
- * @param progress the value of {@code kvorum.io/progress}, empty for none
  */
-public record BackupPlan(KvorumBackupStatus status, Optional<BackupAction> action, List<PlannedEvent> events, Duration requeueAfter, String progress) {
+public record BackupPlan(KvorumBackupStatus status, Optional<BackupAction> action, List<PlannedEvent> events, Duration requeueAfter) {
   public BackupPlan {
     events = List.copyOf(events);
   }

@@ -46,10 +46,10 @@ public final class BackupPlanner {
         && !Confirmation.isOpen(known) && !Confirmation.isUnchecked(backup, at) && !BackupRun.isVerificationAsked(backup, known);
   }
 
-  /** Returns those backups of a cluster that keep their objects, and whose status is of an earlier release or of another spec.extendedStatus. */
-  public static List<KvorumBackup> outdated(List<KvorumBackup> ofCluster, boolean extendedStatus) {
+  /** Returns those backups of a cluster that keep their objects, and whose stored status lacks a condition or a field. */
+  public static List<KvorumBackup> outdated(List<KvorumBackup> ofCluster) {
     var reduced = Chains.among(DeltaReduction.plan(new Chains(ofCluster)).stream().flatMap(step -> step.deltas().stream()).toList());
     return ofCluster.stream().filter(reduced.negate()).filter(one -> one.known().condition(Readiness.READY).isEmpty()
-        || (one.known().serviceAccountName() != null) != (extendedStatus && !one.known().jobServiceAccount().isEmpty())).toList();
+        || (one.known().serviceAccountName() == null && !one.known().jobServiceAccount().isEmpty())).toList();
   }
 }

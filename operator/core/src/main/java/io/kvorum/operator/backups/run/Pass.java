@@ -19,9 +19,7 @@ import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Artefact;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
-import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.Sizes;
-import io.kvorum.operator.shared.keys.BackupKeys;
 import io.kvorum.operator.shared.objects.BackupStorage;
 import io.kvorum.operator.shared.status.EventReason;
 import io.kvorum.operator.shared.status.PlannedEvent;
@@ -57,7 +55,6 @@ final class Pass {
   Duration requeue = IDLE;
   private final List<PlannedEvent> events = new ArrayList<>();
   private Optional<BackupAction> action = Optional.empty();
-  private String amount = "";
 
   /** @param known the status that the pass starts from */
   Pass(BackupObservation seen, KvorumBackupStatus known) {
@@ -68,14 +65,11 @@ final class Pass {
   }
 
   BackupPlan finish() {
-    if (seen.cluster().filter(KvorumCluster::hasExtendedStatus).isEmpty()) {
-      // The plugin of 0.5.0 fails on these fields. The message and the condition ServiceAccount have the same facts.
-      status.progress(null).serviceAccountName(null);
-    } else if (!status.build().jobServiceAccount().isEmpty()) {
+    if (!status.build().jobServiceAccount().isEmpty()) {
       status.serviceAccountName(status.build().jobServiceAccount());
     }
     status.conditions(readiness(status.build()).addTo(status.conditions(), status.observedGeneration(), at));
-    return new BackupPlan(status.message(cut(status.message())).build(), action, events, requeue, amount);
+    return new BackupPlan(status.message(cut(status.message())).build(), action, events, requeue);
   }
 
   /** A backup is ready when it is stored, and verified if its spec asks for that. */
@@ -199,9 +193,9 @@ final class Pass {
       heartbeat();
       return;
     }
-    String before = BackupKeys.PROGRESS.text(seen.backup());
+    String before = Api.orEmpty(seen.backup().known().progress());
     // Without an amount, the log could not be read this time.
-    amount = job.amount().isEmpty() ? before : job.amount();
+    String amount = job.amount().isEmpty() ? before : job.amount();
     status.progress(amount.isEmpty() ? null : amount);
     if (!job.message().isEmpty() || before.isEmpty()) {
       if (!amount.equals(before) || (before.isEmpty() && !status.message().isEmpty())) {

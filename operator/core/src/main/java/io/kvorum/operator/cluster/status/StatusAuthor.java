@@ -15,8 +15,6 @@ import java.util.stream.Stream;
  * compares it with the leader election Lease to tell whether the status is kept current, so an idle
  * operator needs no heartbeat of its own.
  *
- * <p>This is a condition because an older operator removes it after a rollback, whereas it would
- * leave an annotation behind. Released plugins parse the message, so its form must not change.
  *
  * @param identity the holder of the Lease, which is unique to one process
  * @param leaseNamespace the namespace of the Lease, or empty for an operator without one
@@ -28,7 +26,7 @@ public record StatusAuthor(String identity, String leaseNamespace, boolean publi
   private static final String PUBLIC = "PublicLease";
   private static final String PRIVATE = "PrivateLease";
 
-  /** Returns the author that a status names, which an operator before 0.5.0 does not do. */
+  /** Returns the author that a status names. */
   public static Optional<StatusAuthor> of(KvorumClusterStatus status) {
     boolean isPublic = PUBLIC.equals(status.reason(CONDITION));
     return Optional.ofNullable(status.operator())
@@ -52,9 +50,8 @@ public record StatusAuthor(String identity, String leaseNamespace, boolean publi
             message,
             TransitionTime.of(stored.known().condition(CONDITION), Condition.Status.TRUE, now),
             stored.getMetadata().getGeneration());
-    boolean extended = stored.hasExtendedStatus();
     return KvorumClusterStatusBuilder.builder(status)
-        .operator(extended ? new KvorumClusterStatus.Operator(identity, leaseNamespace) : null)
+        .operator(new KvorumClusterStatus.Operator(identity, leaseNamespace))
         .conditions(Stream.concat(status.conditions().stream(), Stream.of(managed)).toList())
         .build();
   }

@@ -79,7 +79,7 @@ public final class StatusWriter {
         .conditions(Stream.concat(Conditions.of(situation, plan).stream(),
             Stream.concat(MemberProgress.condition(situation).stream(), RevisionTrials.condition(situation).stream())).toList())
         .memory(plan.memory())
-        .featureLevel(Boolean.TRUE.equals(situation.spec().extendedStatus()) ? Rollback.featureLevel(situation).orElse(null) : null)
+        .featureLevel(Rollback.featureLevel(situation).orElse(null))
         .build();
   }
 

@@ -31,11 +31,6 @@ public final class BackupKeys {
    */
   public static final Key<String> VERIFY = annotation("kvorum.io/verify", TEXT, USERS);
 
-  /**
-   * A KvorumBackup has how much its running Job has processed, to tell whether the Job advances.
-   */
-  public static final Key<String> PROGRESS = annotation("kvorum.io/progress", TEXT, OPERATOR);
-
   /** A finished KvorumBackup has a copy of its status, which backup tools drop. */
   public static final Key<String> STORED_STATUS =
       annotation("kvorum.io/stored-status", JSON, OPERATOR);

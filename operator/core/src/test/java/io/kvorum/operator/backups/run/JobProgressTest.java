@@ -30,7 +30,7 @@ class JobProgressTest {
   }
 
   @Test
-  void aJobAdvancesOnlyWhenItsAmountChangesAndItsAnnotationEndsWithIt() {
+  void aJobAdvancesOnlyWhenItsAmountChangesAndItsProgressEndsWithIt() {
     World world = new World();
     world.backup("b", Map.of());
     world.later(Duration.ofSeconds(3)).pass("b");
@@ -42,8 +42,9 @@ class JobProgressTest {
     }
 
     assertThat(heartbeats.get(1)).isEqualTo(heartbeats.get(0)).isNotEqualTo(heartbeats.get(2));
+    assertThat(world.status("b").progress()).isEqualTo("2");
     world.succeed("b", "\"type\":\"full\"");
-    assertThat(world.pass("b").progress()).isEmpty();
+    assertThat(world.pass("b").status().progress()).isNull();
   }
 
   /** The end of the log is the termination message of a Job that was killed. */

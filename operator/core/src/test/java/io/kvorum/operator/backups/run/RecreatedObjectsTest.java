@@ -395,7 +395,7 @@ class RecreatedObjectsTest {
   void theServiceAccountIsRecordedButNotTakenFromTheAnnotation() {
     setBackupSpec("serviceAccountName", "cloud");
     take("x", NIGHTLY, "");
-    assertThat(world.status("x").jobServiceAccount()).isEqualTo("cloud");
+    assertThat(world.status("x").serviceAccountName()).isEqualTo("cloud");
     restore("x");
     assertThat(world.pass("x").status().jobServiceAccount()).isEmpty();
   }

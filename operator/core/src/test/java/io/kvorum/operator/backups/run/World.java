@@ -151,8 +151,6 @@ public final class World {
     backup.setStatus(plan.status());
     StoredStatus.update(backup, plan.status())
         .ifPresent(text -> backup.setMetadata(new ObjectMetaBuilder(backup.getMetadata()).addToAnnotations(BackupKeys.STORED_STATUS.name(), text).build()));
-    ObjectMetaBuilder about = new ObjectMetaBuilder(backup.getMetadata()).removeFromAnnotations(BackupKeys.PROGRESS.name());
-    backup.setMetadata((plan.progress().isEmpty() ? about : about.addToAnnotations(BackupKeys.PROGRESS.name(), plan.progress())).build());
     events.addAll(plan.events());
     return plan;
   }

@@ -94,7 +94,7 @@ public final class BackupInformers implements BackupCaches, Informers.Backups {
   @Override
   public void follow(KvorumCluster cluster) {
     List<KvorumBackup> own = backups(cluster.getMetadata().getNamespace()).stream().filter(one -> clusterOf(one).isSameResource(cluster)).toList();
-    BackupPlanner.outdated(own, cluster.hasExtendedStatus()).forEach(backupEvents::wake);
+    BackupPlanner.outdated(own).forEach(backupEvents::wake);
   }
 
   @Override

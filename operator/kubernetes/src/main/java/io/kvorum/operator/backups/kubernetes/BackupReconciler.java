@@ -75,7 +75,6 @@ public final class BackupReconciler implements Reconciler<KvorumBackup>, Cleaner
       runtime.write(backup, plan.status());
       runtime.publish(plan.events(), backup);
       runtime.remember(backup, plan.status());
-      runtime.rememberProgress(backup, plan.progress());
       BackupAction action = plan.action().orElse(null);
       if (action instanceof BackupAction.CreateJob && !runtime.canRun(seen)) {
         runtime.publish(List.of(new PlannedEvent(EventReason.BACKUP_ARTEFACT_KEPT, "", "the stored data of this backup is kept, because the operator no longer knows which version took it; delete it in the destination yourself")), backup);

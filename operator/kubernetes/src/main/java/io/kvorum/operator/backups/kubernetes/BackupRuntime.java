@@ -33,7 +33,6 @@ import io.kvorum.operator.crd.KvorumOperation;
 import io.kvorum.operator.crd.KvorumResource;
 import io.kvorum.operator.shared.keys.BackupKeys;
 import io.kvorum.operator.shared.kubernetes.EventPublisher;
-import io.kvorum.operator.shared.kubernetes.ExtendedStatus;
 import io.kvorum.operator.shared.kubernetes.Installation;
 import io.kvorum.operator.shared.kubernetes.RefusalTracker;
 import io.kvorum.operator.shared.kubernetes.Writes;
@@ -46,7 +45,6 @@ import java.net.HttpURLConnection;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -218,13 +216,6 @@ public final class BackupRuntime {
     }
   }
 
-  /** The status has a field for the progress only with spec.extendedStatus. A refusal does not hold up the backup. */
-  public void rememberProgress(KvorumBackup backup, String progress) {
-    if (!BackupKeys.PROGRESS.text(backup).equals(progress)) {
-      RefusedException.tolerate(() -> writes.annotate(backup, Collections.singletonMap(BackupKeys.PROGRESS.name(), progress.isEmpty() ? null : progress)));
-    }
-  }
-
   /** Keeps what has to survive a restore of the object or an orphan deletion. A refusal does not hold up the backup. */
   public void remember(KvorumBackup backup, KvorumBackupStatus status) {
     StoredStatus.update(backup, status).ifPresent(text -> {
@@ -240,9 +231,7 @@ public final class BackupRuntime {
   }
 
   /** Writes the status when it differs from what was read; a concurrent change makes it fail and ends the pass. */
-  public void write(KvorumBackupSchedule schedule, KvorumBackupScheduleStatus planned) {
-    boolean conditions = ExtendedStatus.isWanted(client, cachedCluster(schedule.getMetadata().getNamespace(), schedule.getSpec().clusterRef()), schedule);
-    KvorumBackupScheduleStatus status = conditions ? planned : KvorumBackupScheduleStatusBuilder.builder(planned).conditions(List.of()).build();
+  public void write(KvorumBackupSchedule schedule, KvorumBackupScheduleStatus status) {
     if (Writes.changes(status, schedule.getStatus())) {
       client.resource(KvorumResource.withStatus(schedule, status)).updateStatus();
     }

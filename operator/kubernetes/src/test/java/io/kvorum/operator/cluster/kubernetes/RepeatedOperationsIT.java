@@ -128,7 +128,6 @@ class RepeatedOperationsIT extends ApiServerFixture {
 
   @Test
   void deploymentToolsSeeThatItsClusterIsMisspelled() {
-    patchSpec("{\"extendedStatus\": true}");
     String yaml = "metadata: {name: o, namespace: %s}\nspec: {clusterRef: vk, restart: {}}";
     KvorumOperation operation =
         client
@@ -170,11 +169,6 @@ class RepeatedOperationsIT extends ApiServerFixture {
 
   @Test
   void deploymentToolsSeeThatItIsUnobservedAndThenRejected() {
-    client
-        .resources(KvorumCluster.class)
-        .inNamespace(namespace)
-        .withName("kv")
-        .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"spec\": {\"extendedStatus\": true}}");
     KvorumOperation early = sync("helm", "recoverQuorum: {acknowledgeDataLoss: true}");
     assertThat(client.resource(early).get().known().observedGeneration()).isEqualTo(-1);
     client.resource(early).delete();
@@ -191,12 +185,12 @@ class RepeatedOperationsIT extends ApiServerFixture {
   }
 
   @Test
-  void byDefaultAnOperationGetsNoFieldThatReleasedClientsCannotRead() {
+  void deploymentToolsSeeThatItHasSucceeded() {
     KvorumOperation created = sync("kubectl", "restart: {}");
     run();
     assertThat(client.resource(created).get().known().phase()).isEqualTo(Phase.SUCCEEDED);
-    assertThat(
-            client.raw("/apis/kvorum.io/v1alpha1/namespaces/" + namespace + "/kvorumoperations/o"))
-        .doesNotContain("conditions");
+    assertThat(client.resource(created).get().known().conditions())
+        .map(one -> one.type() + "=" + one.status())
+        .containsExactly("Ready=TRUE");
   }
 }

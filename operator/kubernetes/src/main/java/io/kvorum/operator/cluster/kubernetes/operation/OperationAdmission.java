@@ -98,7 +98,7 @@ public final class OperationAdmission implements Reconciler<KvorumOperation> {
     if (operation.known().phase().isFinal()) {
       // An earlier release has written no conditions.
       boolean complete =
-          records.withConditions(cluster, operation, operation.known()).equals(operation.known());
+          records.withConditions(operation.known()).equals(operation.known());
       return expire(
           cluster, complete ? operation : records.write(cluster, operation, operation.known()));
     }

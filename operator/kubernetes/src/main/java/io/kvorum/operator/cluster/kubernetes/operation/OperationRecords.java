@@ -14,7 +14,6 @@ import io.kvorum.operator.crd.KvorumOperationStatus.Phase;
 import io.kvorum.operator.crd.KvorumOperationStatusBuilder;
 import io.kvorum.operator.crd.KvorumResource;
 import io.kvorum.operator.shared.keys.ClusterKeys;
-import io.kvorum.operator.shared.kubernetes.ExtendedStatus;
 import io.kvorum.operator.shared.kubernetes.Ownership;
 import io.kvorum.operator.shared.kubernetes.RefusalTracker;
 import io.kvorum.operator.shared.kubernetes.Writes;
@@ -92,18 +91,14 @@ public final class OperationRecords {
       cluster.ifPresent(one -> record(one, KvorumResource.withStatus(stored, status)));
     }
     return client
-        .resource(KvorumResource.withStatus(seen, withConditions(cluster, seen, status)))
+        .resource(KvorumResource.withStatus(seen, withConditions(status)))
         .updateStatus();
   }
 
-  /** Returns the status as it is written. Released clients fail on its conditions. */
-  public KvorumOperationStatus withConditions(
-      Optional<KvorumCluster> cluster, KvorumOperation operation, KvorumOperationStatus status) {
+  /** Returns the status as it is written. */
+  public KvorumOperationStatus withConditions(KvorumOperationStatus status) {
     return KvorumOperationStatusBuilder.builder(status)
-        .conditions(
-            ExtendedStatus.isWanted(client, cluster, operation)
-                ? OperationStatuses.conditions(status, clock.instant())
-                : List.of())
+        .conditions(OperationStatuses.conditions(status, clock.instant()))
         .build();
   }
 
