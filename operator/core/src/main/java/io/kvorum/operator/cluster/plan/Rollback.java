@@ -6,6 +6,7 @@ import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.crd.KvorumClusterStatus.FeatureLevel;
 import io.kvorum.operator.crd.KvorumClusterStatus.Version;
 import io.kvorum.operator.crd.StatusMigration;
+import io.kvorum.operator.shared.objects.MinorVersion;
 import io.kvorum.operator.shared.store.StoreState.MemberAnswer;
 import java.util.Comparator;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.kvorum.operator.cluster.plan;
 
+import io.kvorum.operator.shared.objects.MinorVersion;
 import java.util.Optional;
 
 /**
