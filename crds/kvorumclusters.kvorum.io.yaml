@@ -114,7 +114,7 @@ spec:
                     minLength: 1
                     x-kubernetes-int-or-string: true
                   compress:
-                    description: "Compresses backups with zstd. It needs version 0.4.0 or later. The repository then stays compressed, and earlier versions cannot use it after a rollback. Default: false."
+                    description: "Compresses backups with zstd. The repository then stays compressed. Default: false."
                     type: "boolean"
                   delta:
                     description: "Continuous incremental backups (deltas). A delta contains the writes since the previous backup."
@@ -141,7 +141,7 @@ spec:
                     description: "Where backups are stored, unless a backup has its own destination."
                     properties:
                       azure:
-                        description: "A container in Azure Blob Storage. It needs version 0.4.0 or later."
+                        description: "A container in Azure Blob Storage."
                         properties:
                           account:
                             description: "Name of the storage account."
@@ -186,7 +186,7 @@ spec:
                             pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                             type: "string"
                           credentialsSecretRef:
-                            description: "Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: the workload identity of backup.serviceAccountName, which needs version 0.4.0 or later."
+                            description: "Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: the workload identity of backup.serviceAccountName."
                             maxLength: 253
                             type: "string"
                           endpoint:
@@ -241,7 +241,7 @@ spec:
                             pattern: "^(https?://[!-~]+)?$"
                             type: "string"
                           kmsKeyID:
-                            description: "ID or ARN of the KMS key for server-side encryption. It needs version 0.4.0 or later."
+                            description: "ID or ARN of the KMS key for server-side encryption."
                             maxLength: 2048
                             pattern: "^[^\\x00-\\x1f\\x7f]*$"
                             type: "string"
@@ -259,7 +259,7 @@ spec:
                             maxLength: 64
                             type: "string"
                           serverSideEncryption:
-                            description: "The encryption that uploads ask for: AES256, aws:kms or aws:kms:dsse. It needs version 0.4.0 or later. Default: aws:kms if kmsKeyID is set, or else the bucket's default."
+                            description: "The encryption that uploads ask for: AES256, aws:kms or aws:kms:dsse. Default: aws:kms if kmsKeyID is set, or else the bucket's default."
                             maxLength: 16
                             pattern: "^(AES256|aws:kms|aws:kms:dsse)?$"
                             type: "string"
@@ -349,7 +349,7 @@ spec:
                         description: "The endpoint and credentials for a bucket. Default: those of spec.backup.destination."
                         properties:
                           azure:
-                            description: "A container in Azure Blob Storage. It needs version 0.4.0 or later."
+                            description: "A container in Azure Blob Storage."
                             properties:
                               account:
                                 description: "Name of the storage account."
@@ -394,7 +394,7 @@ spec:
                                 pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                                 type: "string"
                               credentialsSecretRef:
-                                description: "Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: the workload identity of backup.serviceAccountName, which needs version 0.4.0 or later."
+                                description: "Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: the workload identity of backup.serviceAccountName."
                                 maxLength: 253
                                 type: "string"
                               endpoint:
@@ -449,7 +449,7 @@ spec:
                                 pattern: "^(https?://[!-~]+)?$"
                                 type: "string"
                               kmsKeyID:
-                                description: "ID or ARN of the KMS key for server-side encryption. It needs version 0.4.0 or later."
+                                description: "ID or ARN of the KMS key for server-side encryption."
                                 maxLength: 2048
                                 pattern: "^[^\\x00-\\x1f\\x7f]*$"
                                 type: "string"
@@ -467,7 +467,7 @@ spec:
                                 maxLength: 64
                                 type: "string"
                               serverSideEncryption:
-                                description: "The encryption that uploads ask for: AES256, aws:kms or aws:kms:dsse. It needs version 0.4.0 or later. Default: aws:kms if kmsKeyID is set, or else the bucket's default."
+                                description: "The encryption that uploads ask for: AES256, aws:kms or aws:kms:dsse. Default: aws:kms if kmsKeyID is set, or else the bucket's default."
                                 maxLength: 16
                                 pattern: "^(AES256|aws:kms|aws:kms:dsse)?$"
                                 type: "string"
@@ -488,7 +488,7 @@ spec:
                     description: "Restores the cluster from a backup."
                     properties:
                       asOf:
-                        description: "Reads the versions that the bucket had at this time, for example 2026-01-02T03:04:05Z. Set it if backups in a bucket with versioning were deleted or overwritten. It needs version 0.4.0 or later."
+                        description: "Reads the versions that the bucket had at this time, for example 2026-01-02T03:04:05Z. Set it if backups in a bucket with versioning were deleted or overwritten."
                         maxLength: 64
                         pattern: "^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3])(:[0-5][0-9]){2}(\\.[0-9]{1,9})?(Z|[+-][0-9]{2}:[0-9]{2})$"
                         type: "string"
@@ -518,7 +518,7 @@ spec:
                         description: "The endpoint and credentials for location. Default: those of spec.backup.destination."
                         properties:
                           azure:
-                            description: "A container in Azure Blob Storage. It needs version 0.4.0 or later."
+                            description: "A container in Azure Blob Storage."
                             properties:
                               account:
                                 description: "Name of the storage account."
@@ -563,7 +563,7 @@ spec:
                                 pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                                 type: "string"
                               credentialsSecretRef:
-                                description: "Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: the workload identity of backup.serviceAccountName, which needs version 0.4.0 or later."
+                                description: "Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: the workload identity of backup.serviceAccountName."
                                 maxLength: 253
                                 type: "string"
                               endpoint:
@@ -618,7 +618,7 @@ spec:
                                 pattern: "^(https?://[!-~]+)?$"
                                 type: "string"
                               kmsKeyID:
-                                description: "ID or ARN of the KMS key for server-side encryption. It needs version 0.4.0 or later."
+                                description: "ID or ARN of the KMS key for server-side encryption."
                                 maxLength: 2048
                                 pattern: "^[^\\x00-\\x1f\\x7f]*$"
                                 type: "string"
@@ -636,7 +636,7 @@ spec:
                                 maxLength: 64
                                 type: "string"
                               serverSideEncryption:
-                                description: "The encryption that uploads ask for: AES256, aws:kms or aws:kms:dsse. It needs version 0.4.0 or later. Default: aws:kms if kmsKeyID is set, or else the bucket's default."
+                                description: "The encryption that uploads ask for: AES256, aws:kms or aws:kms:dsse. Default: aws:kms if kmsKeyID is set, or else the bucket's default."
                                 maxLength: 16
                                 pattern: "^(AES256|aws:kms|aws:kms:dsse)?$"
                                 type: "string"
@@ -751,7 +751,7 @@ spec:
                       maxLength: 71
                       pattern: "^sha256:[0-9a-f]{64}$"
                       type: "string"
-                    description: "The image digest of each version, for policies that require one, for example {0.4.0: \"sha256:...\"}. A version that is not listed is pulled by its tag."
+                    description: "The image digest of each version, for policies that require one, for example {0.9.0: \"sha256:...\"}. A version that is not listed is pulled by its tag."
                     maxProperties: 64
                     type: "object"
                   pullPolicy:
@@ -2448,7 +2448,7 @@ spec:
                     type: "string"
                 type: "object"
               version:
-                description: "The Kvorum version that the members run, which is also the tag of their image, for example 0.4.0. A change causes a rolling update. Raise it by one minor version at a time, except that 0.4 can follow 0.1 to 0.3. The condition RollbackPossible says to which version the cluster can return."
+                description: "The Kvorum version that the members run, which is also the tag of their image, for example 0.9.0. It must be 0.8.0 or later. A change causes a rolling update. Raise it by one minor version at a time. A hibernated cluster of a version before 0.8.0 can skip versions. The condition RollbackPossible says to which version the cluster can return."
                 maxLength: 64
                 pattern: "^[0-9]{1,4}\\.[0-9]{1,4}\\.[0-9]{1,4}(-[0-9A-Za-z.-]+)?$"
                 type: "string"
@@ -2495,8 +2495,6 @@ spec:
               rule: "!has(self.config) || self.config.all(k, !k.matches('^(compact-hash-check-time)$') || (self.config[k].matches('^(|[0-9]{1,18}|([0-9]{1,6}([.][0-9]+)?(ns|us|ms|s|m|h))+)$') && self.config[k].matches('^(|.*[1-9].*)$')) || (has(oldSelf.config) && k in oldSelf.config && oldSelf.config[k] == self.config[k]))"
             - message: "autoCompaction.retention must be a number in mode Revision, and a duration such as 24h in mode Periodic"
               rule: "!has(self.autoCompaction) || (has(oldSelf.autoCompaction) && self.autoCompaction == oldSelf.autoCompaction) || (self.autoCompaction.mode == 'Revision' ? self.autoCompaction.retention.matches('^([0-9]{0,18})$') : self.autoCompaction.retention.matches('^([0-9]{0,6}|[0-9]{1,4}d([0-9]{1,4}[hms]){0,3}|([0-9]{1,6}([.][0-9]+)?(ns|us|ms|s|m|h))+)$'))"
-            - message: "azure, serverSideEncryption, kmsKeyID, compress and asOf need version 0.4.0 or later; raise the version, or remove them"
-              rule: "!self.version.matches('^(0[.][123][.].*)$') || !(((has(self.backup) && has(self.backup.destination)) && has(self.backup.destination.azure)) || (((has(self.backup) && has(self.backup.destination)) && has(self.backup.destination.s3)) && has(self.backup.destination.s3.serverSideEncryption)) || (((has(self.backup) && has(self.backup.destination)) && has(self.backup.destination.s3)) && has(self.backup.destination.s3.kmsKeyID)) || (((has(self.bootstrap) && has(self.bootstrap.recovery)) && has(self.bootstrap.recovery.source)) && has(self.bootstrap.recovery.source.azure)) || ((((has(self.bootstrap) && has(self.bootstrap.recovery)) && has(self.bootstrap.recovery.source)) && has(self.bootstrap.recovery.source.s3)) && has(self.bootstrap.recovery.source.s3.serverSideEncryption)) || ((((has(self.bootstrap) && has(self.bootstrap.recovery)) && has(self.bootstrap.recovery.source)) && has(self.bootstrap.recovery.source.s3)) && has(self.bootstrap.recovery.source.s3.kmsKeyID)) || (((has(self.bootstrap) && has(self.bootstrap.etcdSnapshot)) && has(self.bootstrap.etcdSnapshot.source)) && has(self.bootstrap.etcdSnapshot.source.azure)) || ((((has(self.bootstrap) && has(self.bootstrap.etcdSnapshot)) && has(self.bootstrap.etcdSnapshot.source)) && has(self.bootstrap.etcdSnapshot.source.s3)) && has(self.bootstrap.etcdSnapshot.source.s3.serverSideEncryption)) || ((((has(self.bootstrap) && has(self.bootstrap.etcdSnapshot)) && has(self.bootstrap.etcdSnapshot.source)) && has(self.bootstrap.etcdSnapshot.source.s3)) && has(self.bootstrap.etcdSnapshot.source.s3.kmsKeyID)) || ((has(self.bootstrap) && has(self.bootstrap.recovery)) && has(self.bootstrap.recovery.asOf)) || ((has(self.backup) && has(self.backup.compress)) ? self.backup.compress : false))"
             - message: "podTemplate.labels has an invalid key; use a name such as team or example.com/team"
               rule: "!(has(self.podTemplate) && has(self.podTemplate.labels)) || self.podTemplate.labels.all(k, k.matches('^(([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)$') || ((has(oldSelf.podTemplate) && has(oldSelf.podTemplate.labels)) && k in oldSelf.podTemplate.labels))"
             - message: "podTemplate.annotations has an invalid key; use a name such as team or example.com/team"

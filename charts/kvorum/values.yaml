@@ -9,7 +9,7 @@ image:
 # The members' image, for clusters that do not set their own. The tag is each cluster's spec.version.
 store:
   repository: kvorum/kvorum
-  digests: {}        # The digest of each version, for policies that require one: {0.4.0: "sha256:..."}
+  digests: {}        # The digest of each version, for policies that require one: {0.9.0: "sha256:..."}
   pullSecrets: []    # Names of image pull Secrets that exist in each cluster's namespace.
 
 # The native image for the injected agents of those clusters, such as kvorum/kvorum-native.

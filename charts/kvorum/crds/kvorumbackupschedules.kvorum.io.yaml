@@ -112,7 +112,7 @@ spec:
                     description: "Where the backups are stored. Default: the cluster's spec.backup.destination."
                     properties:
                       azure:
-                        description: "A container in Azure Blob Storage. It needs version 0.4.0 or later."
+                        description: "A container in Azure Blob Storage."
                         properties:
                           account:
                             description: "Name of the storage account."
@@ -157,7 +157,7 @@ spec:
                             pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{1,220}[A-Za-z0-9]$"
                             type: "string"
                           credentialsSecretRef:
-                            description: "Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: the workload identity of backup.serviceAccountName, which needs version 0.4.0 or later."
+                            description: "Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: the workload identity of backup.serviceAccountName."
                             maxLength: 253
                             type: "string"
                           endpoint:
@@ -212,7 +212,7 @@ spec:
                             pattern: "^(https?://[!-~]+)?$"
                             type: "string"
                           kmsKeyID:
-                            description: "ID or ARN of the KMS key for server-side encryption. It needs version 0.4.0 or later."
+                            description: "ID or ARN of the KMS key for server-side encryption."
                             maxLength: 2048
                             pattern: "^[^\\x00-\\x1f\\x7f]*$"
                             type: "string"
@@ -230,7 +230,7 @@ spec:
                             maxLength: 64
                             type: "string"
                           serverSideEncryption:
-                            description: "The encryption that uploads ask for: AES256, aws:kms or aws:kms:dsse. It needs version 0.4.0 or later. Default: aws:kms if kmsKeyID is set, or else the bucket's default."
+                            description: "The encryption that uploads ask for: AES256, aws:kms or aws:kms:dsse. Default: aws:kms if kmsKeyID is set, or else the bucket's default."
                             maxLength: 16
                             pattern: "^(AES256|aws:kms|aws:kms:dsse)?$"
                             type: "string"

@@ -14,7 +14,7 @@ import (
 	"kvorum.io/e2e/bench/measure"
 )
 
-const version = "0.6.0"
+const version = "0.8.0"
 
 // An object has the fields that the benchmark reads of any kind.
 type object struct {

@@ -1,13 +1,12 @@
 #!/usr/bin/env bash
-# release.sh COMMIT [plugin]
+# release.sh COMMIT
 # Builds the images of a release from the git history, on this machine's C library, unless that is done. It prints a directory with
 # kvorum-store.tar, kvorum-operator.tar, and that release's charts/ and crds/. As with `images.sh quick`, every JVM uses only the C1
 # compiler, and the operator has no AOT cache. The release's plugin is kvorum-operator/bin/kubectl-kvorum.
-# With the second argument `plugin`, it builds only that.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../../.." && pwd)
-out=$root/e2e/target/${2:-operator}-$(git -C "$root" rev-parse --verify "$1^{commit}")
+out=$root/e2e/target/operator-$(git -C "$root" rev-parse --verify "$1^{commit}")
 mkdir -p "$root/e2e/target"
 exec 9>"$out.lock"
 flock 9
@@ -38,11 +37,7 @@ if [ ! -d "$out" ]; then
 	git -C "$root" archive "$1" | tar -x -C "$work"
 	maven=("$root/mvnw" -q -B --no-transfer-progress -f "$work/pom.xml" -Dmaven.test.skip)
 	mkdir -p "$out.partial"
-	if [ "${2:-}" = plugin ]; then
-		"${maven[@]}" -pl operator -am -Dkvorum.aot.skip package >&2
-	else
-		build_images
-	fi
+	build_images
 	mv "$work"/{charts,crds,operator/target/kvorum-operator} "$out.partial/"
 	mv "$out.partial" "$out"
 fi

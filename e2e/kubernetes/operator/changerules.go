@@ -63,7 +63,7 @@ var changeRules = []rule{
 		additions("autoCompaction: {retention: 1w}", "autoCompaction: {mode: Revision}"),
 		additions("autoCompaction: {}", "autoCompaction: {retention: 7d}", "autoCompaction: {mode: Revision, retention: '10000000'}")},
 	{"has an invalid key",
-		append(additions("podTemplate: {labels: {'a b': c}}", "jobTemplate: {annotations: {a/b/c: d}}"), edit(small, "version: 0.1.0, storage: {size: 1Gi, labels: {a-: b}}")),
+		append(additions("podTemplate: {labels: {'a b': c}}", "jobTemplate: {annotations: {a/b/c: d}}"), edit(small, "version: 0.9.0, storage: {size: 1Gi, labels: {a-: b}}")),
 		additions("podTemplate: {labels: {example.com/Team_1: c}, annotations: {Example.com/a: b}}")},
 	{"must be a quantity",
 		additions("backup: {bytesPerSecond: 20MB}", "backup: {delta: {maxBytes: much}}", "maintenance: {defragmentation: {schedule: '0 4 * * *', minReclaim: 1GB}}"),

@@ -26,8 +26,7 @@ type change struct {
 }
 
 const (
-	small  = "version: 0.1.0, storage: {size: 1Gi}"
-	recent = "version: 0.4.0, storage: {size: 1Gi}"
+	small  = "version: 0.9.0, storage: {size: 1Gi}"
 	daily  = "clusterRef: c, schedule: '0 3 * * *'"
 	reader = "clusterRef: c, permissions: [{prefix: a/, access: Read}]"
 	writer = "clusterRef: c, permissions: [{prefix: a/, access: Write}]"
@@ -133,17 +132,14 @@ var rules = append([]rule{
 		[]change{cluster(small + ", backup: {destination: {}}"), cluster(small + ", backup: {destination: {s3: {bucket: safe}, gcs: {bucket: safe}}}")},
 		[]change{cluster(small + ", backup: {destination: {pvc: {claimName: c}}}"), cluster(small + ", backup: {destination: {gcs: {bucket: safe}}}")}},
 	{"serverSideEncryption AES256 uses no kmsKeyID",
-		[]change{cluster(recent + ", backup: {destination: {s3: {bucket: safe, serverSideEncryption: AES256, kmsKeyID: k}}}")},
-		[]change{cluster(recent + ", backup: {destination: {s3: {bucket: safe, kmsKeyID: k}}}"), cluster(recent + ", backup: {destination: {s3: {bucket: safe, serverSideEncryption: AES256}}}")}},
-	{"need version 0.4.0 or later",
-		[]change{cluster(small + ", backup: {compress: true}"), edit(recent+", backup: {compress: true}", small+", backup: {compress: true}")},
-		[]change{cluster(recent + ", backup: {compress: true}"), cluster(small + ", backup: {compress: false}")}},
+		[]change{cluster(small + ", backup: {destination: {s3: {bucket: safe, serverSideEncryption: AES256, kmsKeyID: k}}}")},
+		[]change{cluster(small + ", backup: {destination: {s3: {bucket: safe, kmsKeyID: k}}}"), cluster(small + ", backup: {destination: {s3: {bucket: safe, serverSideEncryption: AES256}}}")}},
 	{"quotaBytes must be at least 64Mi", additions("quotaBytes: 63Mi"), additions("quotaBytes: 64Mi")},
 	{"storage.size must be at least 64Mi",
-		[]change{cluster("version: 0.1.0, storage: {size: 63Mi}")},
-		[]change{cluster("version: 0.1.0, storage: {size: 64Mi}"),
-			edit("version: 0.1.0, storage: {size: 1Gi}", "version: 0.1.0, storage: {size: 2Gi}"), edit("version: 0.1.0, storage: {size: 2Gi}", "version: 0.1.0, storage: {size: 1Gi}"),
-			edit("version: 0.1.0, storage: {size: 1Gi, storageClassName: a}", "version: 0.1.0, storage: {size: 1Gi, storageClassName: b}")}},
+		[]change{cluster("version: 0.9.0, storage: {size: 63Mi}")},
+		[]change{cluster("version: 0.9.0, storage: {size: 64Mi}"),
+			edit("version: 0.9.0, storage: {size: 1Gi}", "version: 0.9.0, storage: {size: 2Gi}"), edit("version: 0.9.0, storage: {size: 2Gi}", "version: 0.9.0, storage: {size: 1Gi}"),
+			edit("version: 0.9.0, storage: {size: 1Gi, storageClassName: a}", "version: 0.9.0, storage: {size: 1Gi, storageClassName: b}")}},
 	{"secretRef is required with mode Secret",
 		[]change{cluster(small + ", tls: {client: {mode: Secret}}"), cluster(small + ", tls: {client: {mode: Managed, secretRef: s}}"), cluster(small + ", tls: {peer: {mode: Secret}}")},
 		[]change{cluster(small + ", tls: {client: {mode: Secret, secretRef: s}, peer: {mode: Secret, secretRef: s}}")}},

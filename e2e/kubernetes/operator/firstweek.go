@@ -38,7 +38,7 @@ spec:
   update: {maintenanceWindows: [{schedule: "0 4 * * *"}]}
 `
 
-// firstWeek follows a user of the first release: it upgrades the operator under a running cluster, adds an application, syncs from Git, and
+// firstWeek follows a new user: it enables the webhook beside a running cluster, adds an application, syncs from Git, and
 // uninstalls and reinstalls the operator by both methods.
 func firstWeek(w *world) error {
 	d := deployed{w, "week", "week"}
@@ -46,9 +46,7 @@ func firstWeek(w *world) error {
 	if err := w.tool("kubectl", "delete", "-f", crds, "--ignore-not-found", "--timeout=1m"); err != nil {
 		return err
 	}
-	released := filepath.Join(w.root, "e2e", "kubernetes", "operator", "testdata", "kvorum-0.1.0.tgz")
-	if err := w.tool("helm", "install", "kvorum", released, "-n", operatorNamespace, "--create-namespace", "--wait", "--timeout", "3m",
-		"--set", "image.tag="+oldVersion, "--set", "injection.enabled=false"); err != nil {
+	if err := w.helm("injection.enabled=false"); err != nil {
 		return err
 	}
 	if err := w.apply(weekYaml); err != nil {
@@ -62,13 +60,11 @@ func firstWeek(w *world) error {
 		return err
 	}
 	begin := time.Now()
-	if err := w.helm("injection.enabled=true"); err != nil { // The first operator did not have the webhook.
+	if err := w.helm("injection.enabled=true"); err != nil {
 		return err
 	}
-	note("upgrade of the released chart: %v", time.Since(begin).Round(time.Second))
+	note("upgrade with the webhook: %v", time.Since(begin).Round(time.Second))
 	steps := []func() error{
-		// The released CRDs wrote defaults into the list of windows. The first sync removes them, and no second sync is needed.
-		func() error { return w.apply(weekYaml) },
 		func() error { return w.inSync(crds) },
 		w.besideQuota,
 		w.mishaps,

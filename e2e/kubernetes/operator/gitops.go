@@ -52,7 +52,7 @@ func gitOps(w *world) error {
 		timed("the release is installed", p.installRelease),
 		timed("the release has run the examples and a restore", p.runReleasedExamples),
 		p.step("the operator is upgraded", effects{}, p.upgradeOperator),
-		p.step("the released plugins have read everything", effects{}, p.releasedPlugins),
+		p.step("the released plugin has read everything", effects{}, p.releasedPlugin),
 		p.step("today's examples are rolled out", effects{restarts: 4, elections: 3}, p.upgradeExamples),
 		p.step("the application has a new agent", effects{restarts: 1}, p.restartApplication),
 		p.step("a day has passed", effects{}, p.ageOperations),

@@ -110,19 +110,14 @@ func timed(what string, step func() error) func() error {
 
 // loadRelease gives the nodes the images of the last release, and returns the directory with its charts and CRDs.
 func (w *world) loadRelease() (string, error) {
-	dir, err := w.buildRelease(project.LastRelease)
+	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Minute)
+	defer cancel()
+	out, err := w.command(ctx, "", filepath.Join(w.scripts, "release.sh"), project.LastRelease)
 	if err != nil {
 		return "", err
 	}
+	dir := strings.TrimSpace(out)
 	return dir, w.script("image.sh", "load", filepath.Join(dir, "kvorum-store.tar"), filepath.Join(dir, "kvorum-operator.tar"))
-}
-
-// buildRelease runs release.sh, and returns its directory.
-func (w *world) buildRelease(args ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Minute)
-	defer cancel()
-	out, err := w.command(ctx, "", filepath.Join(w.scripts, "release.sh"), args...)
-	return strings.TrimSpace(out), err
 }
 
 // runFromManual runs the page's first command with this beginning in a directory. The current namespace is demo.

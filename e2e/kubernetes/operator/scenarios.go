@@ -191,11 +191,11 @@ var scenarios = []scenario{
 	{name: "gone", nodes: 1, run: gone, needs: "install", removes: "install", alone: true,
 		shows: "Deleting the cluster and the operator leaves nothing behind."},
 	{name: "first-week", nodes: 1, run: firstWeek, alone: true,
-		shows: "The operator handles an upgrade from a released chart, quotas, name conflicts, a wrong image and an eviction by the kubelet."},
+		shows: "The operator handles a change of its chart values, quotas, name conflicts, a wrong image and an eviction by the kubelet."},
 	{name: "rollback", nodes: 1, run: rollback, removes: "install", alone: true,
 		shows: "The operator, the CRDs and a cluster of the last release are upgraded and rolled back under load, with the manual's commands. A change of the operator restarts no member. Users, sidecars and backups work at each stage."},
 	{name: "gitops", nodes: 1, run: gitOps, removes: "install", alone: true,
-		shows: "Flux's library applies the manual's examples and a restore again and again: through the upgrade from the last release, expiries, restarts of the operator and an outage. No write is lost, no pod restarts without a cause, and kstatus is right. The plugins of the last two releases work."},
+		shows: "Flux's library applies the manual's examples and a restore again and again: through the upgrade from the last release, expiries, restarts of the operator and an outage. No write is lost, no pod restarts without a cause, and kstatus is right. The plugin of the last release works."},
 }
 
 const listNotes = `-scenarios runs in the order of this list, and does not add the scenarios that one needs.

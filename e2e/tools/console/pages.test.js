@@ -282,7 +282,7 @@ test('names that clients choose stay text on every page', async (t) => {
 test('members of an older release are named as the reason for an empty page', async (t) => {
   for (const tab of ['usage', 'load']) {
     const { page } = await open(t, `#/shop/orders/${tab}`, { before: (mock) => Object.assign(mock.reports, { usage: 501, quotas: 501, load: 501 }) });
-    await says(page, 'This needs Kvorum 0.3.0 or later');
+    await says(page, 'This needs a later version of Kvorum');
   }
 });
 

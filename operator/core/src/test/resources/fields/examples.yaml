@@ -16,14 +16,14 @@ destinations:
   - pvc: {claimName: b, path: b}
 
 KvorumCluster:
-  base: {version: 0.4.0, storage: {size: 1Gi}}
+  base: {version: 0.9.0, storage: {size: 1Gi}}
   size: [{replicas: 5}, {replicas: 1}]
-  version: [{version: 0.4.0}, {version: 0.4.1}]
+  version: [{version: 0.9.0}, {version: 0.9.1}]
   paused: [{paused: false}, {paused: true}]
   hibernated: [{hibernated: false}, {hibernated: true}]
   image:
-  - image: {repository: a.example/kvorum, pullPolicy: Always, pullSecrets: [a], digests: {0.4.0: "sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"}}
-  - image: {repository: b.example/kvorum, pullPolicy: Never, pullSecrets: [b], digests: {0.4.0: "sha256:bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"}}
+  - image: {repository: a.example/kvorum, pullPolicy: Always, pullSecrets: [a], digests: {0.9.0: "sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"}}
+  - image: {repository: b.example/kvorum, pullPolicy: Never, pullSecrets: [b], digests: {0.9.0: "sha256:bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"}}
   volume: [{storage: {size: 1Gi}}, {storage: {size: 2Gi}}]
   storage:
   - storage: {storageClassName: a, volumeAttributesClassName: a, retention: {whenDeleted: Delete, whenRemoved: Retain}, labels: {a: a}, annotations: {a: a}}

@@ -4,7 +4,7 @@ import { Dialog } from './dialog.js';
 import { foreign, sign } from './parts.js';
 
 const LASTS = 'This also holds if the instance restarts. It is forgotten a day after the instance has gone.';
-const FOREIGN = 'Its registrant does not know of drains and weights, and undoes the change when it writes the entry again. Agents before 0.4.0 undo a drain within seconds.';
+const FOREIGN = 'Its registrant does not know of drains and weights, and undoes the change when it writes the entry again.';
 
 /** Shows whether consumers find an instance. */
 export function status({ status: state, drainReason, address }) {

@@ -124,7 +124,7 @@ export function trouble(error, retry) {
       return notice('rest', 'Log in to the store', error.message, html`<p><button type="button" @click=${ask}>Log in…</button></p>`);
     }
     case 501:
-      return notice('rest', 'This needs Kvorum 0.3.0 or later', html`${sentence(error.message)}. Upgrade the cluster to see it.`, again);
+      return notice('rest', 'This needs a later version of Kvorum', html`${sentence(error.message)}. Upgrade the cluster to see it.`, again);
     case 404:
     case 410:
       return notice('rest', 'Not found', error.message, again);

@@ -60,14 +60,13 @@ class SettingsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "kvorum, '', '', kvorum:0.5.0, /opt/java/bin/java",
-    "kvorum, small, '', small:0.5.0@sha256:a, /opt/kvorum/bin/kvorum",
-    "kvorum, small, own, own:0.5.0, /opt/java/bin/java",
-    "kvorum, '', own-native, own-native:0.5.0, /opt/kvorum/bin/kvorum",
-    "kvorum-native, '', '', kvorum-native:0.5.0, /opt/kvorum/bin/kvorum"
+    "kvorum, '', '', kvorum:0.9.0",
+    "kvorum, small, '', small:0.9.0@sha256:a",
+    "kvorum, small, own, own:0.9.0",
+    "kvorum, '', own-native, own-native:0.9.0",
+    "kvorum-native, '', '', kvorum-native:0.9.0"
   })
-  void agentsPreferTheNativeImageAndTheirPreStopHookRunsAProgramOfThatImage(
-      String members, String agents, String own, String image, String program) {
+  void agentsPreferTheNativeImage(String members, String agents, String own, String image) {
     Defaults defaults =
         Settings.of(
                 Map.of(
@@ -76,12 +75,12 @@ class SettingsTest {
                     "KVORUM_AGENT_REPOSITORY",
                     agents,
                     "KVORUM_AGENT_DIGESTS",
-                    "0.5.0@sha256:a,"),
+                    "0.9.0@sha256:a,"),
                 () -> false)
             .defaults();
     KvorumCluster cluster = Pods.cluster("  image: {repository: '" + own + "'}\n");
     cluster.setStatus(
-        Serialization.unmarshal("version: {target: 0.5.0}\n", KvorumClusterStatus.class));
+        Serialization.unmarshal("version: {target: 0.9.0}\n", KvorumClusterStatus.class));
     Pod pod =
         Pods.web(
             "    kvorum.io/register: web\n",
@@ -98,6 +97,5 @@ class SettingsTest {
             .findFirst()
             .orElseThrow();
     assertThat(agent.getImage()).isEqualTo(image);
-    assertThat(agent.getLifecycle().getPreStop().getExec().getCommand()).startsWith(program);
   }
 }

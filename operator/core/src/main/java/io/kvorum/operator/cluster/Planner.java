@@ -17,6 +17,7 @@ import io.kvorum.operator.cluster.rule.lifecycle.Bootstrap;
 import io.kvorum.operator.cluster.rule.lifecycle.Deletion;
 import io.kvorum.operator.cluster.rule.lifecycle.DeletionProtection;
 import io.kvorum.operator.cluster.rule.lifecycle.Hibernation;
+import io.kvorum.operator.cluster.rule.lifecycle.OldMembers;
 import io.kvorum.operator.cluster.rule.lifecycle.Orphaning;
 import io.kvorum.operator.cluster.rule.lifecycle.Pause;
 import io.kvorum.operator.cluster.rule.lifecycle.QuorumLoss;
@@ -71,6 +72,7 @@ public final class Planner {
           new Orphaning(),
           new DeletionProtection(),
           new Deletion(),
+          new OldMembers(),
           new Pause(),
           new MissingMembers(),
           new Identity(),

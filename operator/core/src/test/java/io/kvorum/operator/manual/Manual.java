@@ -25,7 +25,7 @@ public final class Manual {
       apiVersion: kvorum.io/v1alpha1
       kind: KvorumCluster
       metadata: {name: demo}
-      spec: {version: 0.4.0, storage: {size: 8Gi}}
+      spec: {version: 0.9.0, storage: {size: 8Gi}}
       """;
 
   private Manual() {}

@@ -91,7 +91,7 @@ class ManualTest {
           storage: {size: 8Gi}, update: {leader: None} | spec.update.leader cannot be "None"
           """)
   void anObjectThatDoesNotFitIsFound(String fields, String fault) throws IOException {
-    JsonNode spec = Manual.object("spec: {version: 0.1.0, " + fields + "}").get("spec");
+    JsonNode spec = Manual.object("spec: {version: 0.8.0, " + fields + "}").get("spec");
 
     assertThat(Schema.faults(specification("KvorumCluster"), spec, "spec")).containsExactly(fault);
   }

@@ -16,7 +16,7 @@ public final class Specs {
   public static KvorumClusterSpec base() {
     return JSON.convertValue(
         Map.of(
-            "replicas", 3, "version", "0.1.0", "storage", Map.of("size", "1Gi"),
+            "replicas", 3, "version", "0.8.0", "storage", Map.of("size", "1Gi"),
             "update", Map.of("minReadySeconds", 2, "progressDeadlineSeconds", 120),
             "healing", Map.of("recreateAfter", "20s", "replaceAfter", "60s", "maxAttempts", 2)),
         KvorumClusterSpec.class);

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.shared.objects.MinorVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,6 +33,11 @@ public record Release(String version) {
           .map(directory -> new Release(directory.getFileName().toString()))
           .toList();
     }
+  }
+
+  /** Returns the releases from which an upgrade of the operator restarts no member. */
+  public static List<Release> supported() throws IOException {
+    return all().stream().filter(release -> !MinorVersion.isTooOld(release.version())).toList();
   }
 
   /** Returns the release's CRDs, without descriptions. */

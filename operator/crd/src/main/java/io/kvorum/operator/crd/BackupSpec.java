@@ -53,9 +53,7 @@ public record BackupSpec(
         @Default("false")
         Boolean allowSharedRepository,
     @JsonPropertyDescription(
-            "Compresses backups with zstd. It needs version 0.4.0 or later. The repository then"
-                + " stays compressed, and earlier versions cannot use it after a rollback. Default:"
-                + " false.")
+            "Compresses backups with zstd. The repository then stays compressed. Default: false.")
         Boolean compress,
     @JsonPropertyDescription(
             "The StorageClass of a temporary PVC into which a verification restores the backup."
@@ -104,9 +102,7 @@ public record BackupSpec(
   public record Destination(
       @JsonPropertyDescription("A bucket in Amazon S3 or in S3-compatible storage.") S3 s3,
       @JsonPropertyDescription("A bucket in Google Cloud Storage.") Gcs gcs,
-      @JsonPropertyDescription(
-              "A container in Azure Blob Storage. It needs version 0.4.0 or later.")
-          Azure azure,
+      @JsonPropertyDescription("A container in Azure Blob Storage.") Azure azure,
       @JsonPropertyDescription("A directory on a PVC.") Pvc pvc) {
     /** The URL of the object storage; empty for the provider's own, and for a PVC. */
     public String endpoint() {
@@ -171,15 +167,13 @@ public record BackupSpec(
           @Size(max = 253)
           String credentialsSecretRef,
       @JsonPropertyDescription(
-              "The encryption that uploads ask for: AES256, aws:kms or aws:kms:dsse. It needs"
-                  + " version 0.4.0 or later. Default: aws:kms if kmsKeyID is set, or else the"
+              "The encryption that uploads ask for: AES256, aws:kms or aws:kms:dsse."
+                  + " Default: aws:kms if kmsKeyID is set, or else the"
                   + " bucket's default.")
           @Size(max = 16)
           @Pattern("^(AES256|aws:kms|aws:kms:dsse)?$")
           String serverSideEncryption,
-      @JsonPropertyDescription(
-              "ID or ARN of the KMS key for server-side encryption. It needs version 0.4.0 or"
-                  + " later.")
+      @JsonPropertyDescription("ID or ARN of the KMS key for server-side encryption.")
           @Size(max = 2048)
           @Pattern(Api.LINE)
           String kmsKeyID) {
@@ -216,7 +210,7 @@ public record BackupSpec(
       @JsonPropertyDescription(
               "Name of a Secret with an HMAC key, stored as AWS_ACCESS_KEY_ID and"
                   + " AWS_SECRET_ACCESS_KEY. Default: the workload identity of"
-                  + " backup.serviceAccountName, which needs version 0.4.0 or later.")
+                  + " backup.serviceAccountName.")
           @Size(max = 253)
           String credentialsSecretRef) {
     public Gcs {

@@ -119,7 +119,7 @@ public record BootstrapSpec(
       @JsonPropertyDescription(
               "Reads the versions that the bucket had at this time, for example"
                   + " 2026-01-02T03:04:05Z. Set it if backups in a bucket with versioning were"
-                  + " deleted or overwritten. It needs version 0.4.0 or later.")
+                  + " deleted or overwritten.")
           @Size(max = 64)
           @Pattern(
               "^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3])(:[0-5][0-9]){2}"

@@ -16,7 +16,7 @@ public record ImageSpec(
         @Size(max = 512)
         String repository,
     @JsonPropertyDescription(
-            "The image digest of each version, for policies that require one, for example {0.4.0:"
+            "The image digest of each version, for policies that require one, for example {0.9.0:"
                 + " \"sha256:...\"}. A version that is not listed is pulled by its tag.")
         @Size(max = 64)
         Map<String, @Pattern("^sha256:[0-9a-f]{64}$") @Size(max = 71) String> digests,

@@ -30,9 +30,7 @@ public record KvorumBackupScheduleStatus(
     @JsonPropertyDescription("What is wrong with the schedule. Empty if nothing is.")
         @Size(max = Api.MESSAGE)
         String message,
-    @JsonPropertyDescription(
-            "The conditions Ready and Stalled.")
-        @Size(max = 8)
+    @JsonPropertyDescription("The conditions Ready and Stalled.") @Size(max = 8)
         List<Condition> conditions) {
   /** Of a schedule that nobody has looked at. */
   public static final KvorumBackupScheduleStatus EMPTY =

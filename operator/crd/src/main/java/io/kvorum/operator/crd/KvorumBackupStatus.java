@@ -51,12 +51,9 @@ public record KvorumBackupStatus(
     @JsonPropertyDescription("Why the backup failed, what it is waiting for, or its progress.")
         @Size(max = Api.MESSAGE)
         String message,
-    @JsonPropertyDescription(
-            "How much the running Job has processed.")
-        @Size(max = 256)
+    @JsonPropertyDescription("How much the running Job has processed.") @Size(max = 256)
         String progress,
-    @JsonPropertyDescription(
-            "The ServiceAccount of the last Job, unless it was the default.")
+    @JsonPropertyDescription("The ServiceAccount of the last Job, unless it was the default.")
         @Size(max = Api.NAME)
         String serviceAccountName,
     @JsonPropertyDescription(

@@ -53,8 +53,9 @@ public record KvorumClusterSpec(
         Integer replicas,
     @JsonPropertyDescription(
             "The Kvorum version that the members run, which is also the tag of their image, for"
-                + " example 0.4.0. A change causes a rolling update. Raise it by one minor version"
-                + " at a time, except that 0.4 can follow 0.1 to 0.3. The condition"
+                + " example 0.9.0. It must be 0.8.0 or later. A change causes a rolling update."
+                + " Raise it by one minor version at a time. A hibernated cluster of a version"
+                + " before 0.8.0 can skip versions. The condition"
                 + " RollbackPossible says to which version the cluster can return.")
         @Required
         @Size(max = 64)
@@ -213,10 +214,5 @@ public record KvorumClusterSpec(
   /** A backup is wanted before everything is deleted. */
   public boolean wantsFinalBackup() {
     return deletion != null && deletion.finalBackup();
-  }
-
-  /** Whether this is the version of one of the releases 0.1.0 to 0.3.0. */
-  public static boolean isBefore04(String version) {
-    return version.matches("0[.][123][.].*");
   }
 }

@@ -72,12 +72,9 @@ public record KvorumClusterStatus(
         List<Condition> conditions,
     @JsonPropertyDescription("Internal state that the operator keeps across its own restarts.")
         Memory memory,
-    @JsonPropertyDescription(
-            "The feature level that the members last reported.")
+    @JsonPropertyDescription("The feature level that the members last reported.")
         FeatureLevel featureLevel,
-    @JsonPropertyDescription(
-            "The operator process that wrote this status.")
-        Operator operator) {
+    @JsonPropertyDescription("The operator process that wrote this status.") Operator operator) {
   /** Of a cluster that was never looked at. */
   public static final KvorumClusterStatus EMPTY = KvorumClusterStatusBuilder.builder().build();
 

@@ -1,7 +1,6 @@
 package io.kvorum.operator.crd;
 
 import io.fabric8.kubernetes.api.model.apiextensions.v1.JSONSchemaProps;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
@@ -37,7 +36,6 @@ final class ChangeRules {
     quota(root);
     timing(spec);
     options(spec);
-    needVersion04(spec);
     for (String map :
         List.of(
             "podTemplate.labels",
@@ -69,28 +67,6 @@ final class ChangeRules {
         ifChanged(policy, "self." + policy + " != 'Local'"),
         "the internalTrafficPolicy Local would cut off the clients on nodes without a member; set"
             + " it on services.external");
-  }
-
-  /** Older images would fail on these fields, or ignore them. No earlier release accepted them. */
-  private static void needVersion04(JSONSchemaProps spec) {
-    List<String> used = new ArrayList<>();
-    for (String place :
-        List.of(
-            "self.backup.destination",
-            "self.bootstrap.recovery.source",
-            "self.bootstrap.etcdSnapshot.source")) {
-      for (String field : List.of("azure", "s3.serverSideEncryption", "s3.kmsKeyID")) {
-        used.add(has(place + "." + field));
-      }
-    }
-    used.add(has("self.bootstrap.recovery.asOf"));
-    used.add(orElse("self.backup.compress", "false"));
-    add(
-        spec,
-        "!%s || !(%s)"
-            .formatted(matches("self.version", "0[.][123][.].*"), String.join(" || ", used)),
-        "azure, serverSideEncryption, kmsKeyID, compress and asOf need version 0.4.0 or later;"
-            + " raise the version, or remove them");
   }
 
   /** The status has the sizes rounded down by up to a tenth. */

@@ -27,7 +27,6 @@ final class ModelScheduler {
   /** Nodes that look usable to the operator, but have no room. */
   final Set<String> full = new HashSet<>();
 
-  boolean onlyOlderPods;
   Optional<String> podRejection = Optional.empty();
 
   ModelScheduler(ModelWorld world, boolean localVolumes) {
@@ -53,7 +52,6 @@ final class ModelScheduler {
                     Optional.ofNullable(usableSince.get(node.name()))))
             .toList(),
         reachable,
-        onlyOlderPods,
         podRejection);
   }
 

@@ -105,28 +105,16 @@ final class ModelTrust {
     clients.remove(secret);
   }
 
-  /** Makes the pods mount a user's Secret, as those of an operator before 0.4.0 do. */
-  void mountDirectly(String secret) {
-    members.replaceAll((_, member) ->
-        new Member(member.uid, member.demandsCertificates, new Mount(secret), new Mount(secret)));
-  }
-
   boolean hasFiles(String member) {
     return members.containsKey(member)
         && members.get(member).uid.equals(world.pods.get(member).uid);
   }
 
   void apply(Observation seen) {
-    Map<Plane, String> direct = new HashMap<>();
-    members.values().stream()
-        .filter(member -> member.client.secret.equals(member.peer.secret))
-        .forEach(member ->
-            direct.putAll(
-                Map.of(Plane.CLIENT, member.client.secret, Plane.PEER, member.peer.secret)));
-    keeper.read(world.cluster, direct);
+    keeper.read(world.cluster);
     // If its own Secret was deleted, the operator has no certificate until it has written a new
     // one.
-    if (api.secrets.containsKey(Names.operatorCertificate("c")) || !direct.isEmpty()) {
+    if (api.secrets.containsKey(Names.operatorCertificate("c"))) {
       checkOperator();
     }
     keeper.apply(world.cluster, seen.members(), seen.pods(), seen.store());

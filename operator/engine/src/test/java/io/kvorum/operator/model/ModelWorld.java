@@ -207,7 +207,7 @@ final class ModelWorld implements ClusterRuntime, RevisionStore {
   }
 
   private Optional<Observation.Termination> termination(String name) {
-    String log = "{\"level\":\"fatal\",\"msg\":\"data is damaged; replace this member\",\"error\":\"the log is damaged\"}\n";
+    String log = "{\"level\":\"fatal\",\"msg\":\"data is damaged; replace this member\",\"error\":\"the log is damaged\",\"data-state\":\"damaged\"}\n";
     return Optional.ofNullable(claims.get(name)).filter(claim -> claim.damaged || claim.faulty)
         .map(claim -> new Observation.Termination("Error", 1, claim.damaged ? log : "{\"level\":\"fatal\",\"msg\":\"Input/output error\",\"data-state\":\"unknown\"}", now));
   }

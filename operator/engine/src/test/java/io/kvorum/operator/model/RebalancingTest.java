@@ -203,7 +203,6 @@ class RebalancingTest {
         hold(
             "window", c -> c.history.spec("update", Map.of("maintenanceWindows", List.of(window)))),
         hold("podAffinity", c -> c.history.spec("podTemplate", together)),
-        hold("upgrade of the operator", c -> c.scheduler.onlyOlderPods = true),
         hold("violates", c -> c.scheduler.podRejection = Optional.of("violates PodSecurity")),
         hold("c-2", c -> c.world.neverRuns = "c-2"));
   }

@@ -373,7 +373,7 @@ class TrustHistoriesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {MANAGED, SECRET, ISSUER})
+  @ValueSource(strings = {MANAGED, ISSUER})
   void aChangeCanCoincideWithTheUpgradeOfTheOperator(String from) {
     TlsCluster cluster = new TlsCluster(SEED, both(from, REQUIRED));
     Map<String, Secret> secrets = cluster.api.secrets;
@@ -387,14 +387,7 @@ class TrustHistoriesTest {
               .endMetadata()
               .build());
     });
-    secrets
-        .keySet()
-        .removeIf(
-            name -> name.endsWith("-trust") || (from.equals(SECRET) && name.endsWith("-tls")));
-    if (from.equals(SECRET)) {
-      cluster.trust.mountDirectly("a");
-      cluster.world.pods.values().forEach(pod -> pod.hash = "mounts a");
-    }
+    secrets.keySet().removeIf(name -> name.endsWith("-trust"));
     cluster.trust.restartOperator();
     cluster.change(both(OTHER_SECRET, REQUIRED));
     cluster.settle();

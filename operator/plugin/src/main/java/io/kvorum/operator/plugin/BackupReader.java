@@ -14,6 +14,7 @@ import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.shared.objects.BackupStorage;
 import io.kvorum.operator.shared.objects.ContainerArguments;
+import io.kvorum.operator.shared.objects.Unsupported;
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -50,9 +51,10 @@ record BackupReader(Objects objects, KvorumCluster cluster, PrintWriter err) {
   Optional<String> obstacle(UndoArguments arguments) {
     if (arguments.has("--user|--cert|--auth-jwt-token")) {
       return Optional.of("only root may read backups, so omit --user, --cert and --auth-jwt-token");
-    } else if (cluster.acceptedVersion().matches("0\\.[0-6]\\..*")) {
-      return Optional.of(
-          "to read its backups, upgrade the cluster to 0.7.0, or use restore --into");
+    }
+    Optional<String> tooOld = Unsupported.image(cluster);
+    if (tooOld.isPresent()) {
+      return tooOld;
     }
     return Stream.of(
             "create jobs.batch",

@@ -43,7 +43,7 @@ final class OperatorCheck {
       if (author.isPresent()) {
         return author.get().leaseNamespace().isEmpty() ? Optional.empty() : signed(author.get());
       }
-      return cluster.known().conditions().isEmpty() ? neverReconciled(cluster) : unsigned();
+      return neverReconciled(cluster);
     } catch (IOException e) {
       return isStatus(e, HttpURLConnection.HTTP_FORBIDDEN)
           ? Optional.empty()
@@ -95,24 +95,11 @@ final class OperatorCheck {
                 + check);
   }
 
-  /** An operator before 0.5.0 does not say where its Lease is, so any that is renewed counts. */
-  private Optional<String> unsigned() throws IOException {
-    JsonNode leases =
-        api.get(LEASE_API + "/leases?fieldSelector=metadata.name%3D" + Names.FIELD_MANAGER);
-    Instant oldest = api.now().minus(RESTART);
-    for (JsonNode lease : leases.path("items")) {
-      if (renewed(lease).isAfter(oldest)) {
-        return Optional.empty();
-      }
-    }
-    return warning("no operator renews a Lease; check that one is installed and that it runs");
-  }
-
   private Optional<String> neverReconciled(KvorumCluster cluster) throws IOException {
     Instant created = Instant.parse(cluster.getMetadata().getCreationTimestamp());
     return Duration.between(created, api.now()).compareTo(RESTART) > 0
         ? warning(
-            "no operator has reconciled this cluster; check that one runs, and that its"
+            "no operator has reconciled this cluster; check that a current one runs, and that its"
                 + " watchNamespaces includes "
                 + api.namespace())
         : note("no operator has reconciled this new cluster yet");

@@ -7,11 +7,9 @@ import com.sun.net.httpserver.HttpHandlers;
 import com.sun.net.httpserver.HttpServer;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
-import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.cluster.desired.Examples;
 import io.kvorum.operator.cluster.status.StatusAuthor;
 import io.kvorum.operator.crd.KvorumCluster;
-import io.kvorum.operator.crd.KvorumClusterStatus;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -83,19 +81,6 @@ class OperatorCheckTest {
     signedBy(new StatusAuthor("pod_1", namespace, false));
     api.forbid(LEASE);
     assertThat(doubt()).isEqualTo("nothing");
-  }
-
-  @Test
-  void theStatusOfAnOlderOperatorIsCheckedAgainstEveryLeaseThatTheUserMayList() {
-    cluster.setStatus(
-        Serialization.unmarshal(
-            "conditions: [{type: Ready, status: 'True', reason: R}]", KvorumClusterStatus.class));
-    api.forbid("/v1/leases");
-    assertThat(doubt()).isEqualTo("nothing");
-    api.items("/v1/leases", lease("old", 900, 800), lease("new", 700, 2));
-    assertThat(doubt()).isEqualTo("nothing");
-    api.items("/v1/leases", lease("old", 900, 800));
-    assertThat(doubt()).startsWith("Warning");
   }
 
   @Test

@@ -196,7 +196,7 @@ class PluginTest {
     cluster.setMetadata(new ObjectMetaBuilder().withName("main").withNamespace("shop").build());
     cluster.setSpec(
         Serialization.unmarshal(
-            "---\n{version: 0.1.0, storage: {size: 1Gi}, paused: true, tls: {client: {mode: Secret, secretRef: own}}, backup: {destination: {s3: {bucket: b, prefix: kv/}}}, bootstrap: {recovery: {backupRef: old}}}",
+            "---\n{version: 0.8.0, storage: {size: 1Gi}, paused: true, tls: {client: {mode: Secret, secretRef: own}}, backup: {destination: {s3: {bucket: b, prefix: kv/}}}, bootstrap: {recovery: {backupRef: old}}}",
             KvorumClusterSpec.class));
     KvorumClusterStatus.Member member =
         new KvorumClusterStatus.Member(
@@ -289,7 +289,7 @@ class PluginTest {
     assertThat(made.getMetadata().getNamespace()).isEqualTo("shop");
     assertThat(made.getSpec().bootstrap().recovery().backupRef()).isEqualTo("b-1");
     assertThat(made.getSpec().bootstrap().recovery().target().time()).isEqualTo("2026-01-01T00:00:00Z");
-    assertThat(made.getSpec().version()).isEqualTo("0.1.0");
+    assertThat(made.getSpec().version()).isEqualTo("0.8.0");
     assertThat(made.getSpec().paused()).isFalse();
     assertThat(made.getSpec().backup().destination().s3().prefix()).as("not into the old one's folder").isEqualTo("kv-main-2");
     assertThat(err.toString()).contains("names the TLS Secrets of main");

@@ -41,7 +41,7 @@ class ReportTest {
         """
         {metadata: {name: kv, managedFields: [{manager: hunter}], annotations: {
            kubectl.kubernetes.io/last-applied-configuration: hunter, kapp.k14s.io/original: hunter, kvorum.io/note: kept}},
-         spec: {version: 0.1.0, config: {discovery-password: hunter, log-level: debug},
+         spec: {version: 0.8.0, config: {discovery-password: hunter, log-level: debug},
            jvmOptions: [-Djavax.net.ssl.trustStorePassword=hunter, -Xss1m],
            backup: {encryptionKeySecretRef: backup-key, destination: {s3: {endpoint: 'https://me:hunter@s3.example/?sig=hunter'}}},
            podTemplate: {annotations: {vault.example/template: hunter},

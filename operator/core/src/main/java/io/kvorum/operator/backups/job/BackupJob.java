@@ -92,10 +92,10 @@ public final class BackupJob {
     return Names.shortened(backup, Names.LABEL - end.length()) + end;
   }
 
-  /** Lets the Job of a backup write to a repository that holds only other clusters' backups. It is a variable, because older images would refuse the option. */
+  /** Lets the Job of a backup write to a repository that holds only other clusters' backups. */
   public static Job allowSharedRepository(Job job) {
     return new JobBuilder(job).editSpec().editTemplate().editSpec().editFirstContainer()
-        .addNewEnv().withName("KVORUM_ALLOW_SHARED_REPOSITORY").withValue("true").endEnv()
+        .addToArgs("--allow-shared-repository")
         .endContainer().endSpec().endTemplate().endSpec().build();
   }
 
@@ -117,7 +117,7 @@ public final class BackupJob {
 
   /** Lists the backups of a repository. It also prints the list, because a termination message holds only a few entries. */
   public static Job list(KvorumCluster cluster, Defaults defaults, Run run) {
-    return job(cluster, defaults, run, new Work(Kind.LIST, List.of("backup", "list", "--json"), List.of(), List.of(), false, null));
+    return job(cluster, defaults, run, new Work(Kind.LIST, List.of("backup", "list", "--chains", "--json"), List.of(), List.of(), false, null));
   }
 
   /**
@@ -137,6 +137,9 @@ public final class BackupJob {
     mounts.add(scratchMount());
     if (bytesPerSecond > 0) {
       arguments.add("--throttle=" + bytesPerSecond);
+    }
+    if (cluster.getSpec().backup() != null && cluster.getSpec().backup().wantsCompression()) {
+      arguments.add("--compress");
     }
     return job(cluster, defaults, run, new Work(Kind.BACKUP, arguments, volumes, mounts, true, null));
   }
@@ -249,10 +252,6 @@ public final class BackupJob {
     if (work.kind() == Kind.BACKUP || work.kind() == Kind.LIST) {
       // The result names a hole or a broken backup. An exit code for it would fail the Job.
       environment.add(new EnvVar("KVORUM_BACKUP_WARN_ONLY", "true", null));
-    }
-    if (work.kind() == Kind.BACKUP && cluster.getSpec().backup() != null && cluster.getSpec().backup().wantsCompression()) {
-      // Older images would refuse the option.
-      environment.add(new EnvVar("KVORUM_BACKUP_COMPRESS", "true", null));
     }
     return new ContainerBuilder()
         .withName(CONTAINER)

@@ -97,7 +97,7 @@ final class BackupRun {
     KvorumBackupSpec spec = seen.backup().getSpec();
     Optional<String> refusal =
         seen.cluster().filter(_ -> spec.destination() != null).flatMap(cluster ->
-            DestinationRules.refusal(cluster, spec.destination(), spec.encryptionKeySecretRef()).or(() -> DestinationRules.unsupported(cluster, spec.destination())));
+            DestinationRules.refusal(cluster, spec.destination(), spec.encryptionKeySecretRef()));
     if (refusal.isPresent()) {
       refuse(NOT_ALLOWED, refusal.get());
       return;
@@ -217,7 +217,9 @@ final class BackupRun {
       status.message(result.message());
       pass.requeue = Pass.PROMPT;
     } else if (result != null && result.reason().equals(JobResult.FOREIGN_REPOSITORY)) {
-      failed(result.reason(), RepositoryCheck.foreign(status.destination(), " (the log of the Job " + status.job() + " names it)"));
+      failed(result.reason(), "no backup was taken, because " + Places.address(status.destination()) + " holds backups of another cluster (the log of the Job "
+          + status.job() + " names it). To get their data back, create the cluster with spec.bootstrap.recovery. To keep this cluster's data,"
+          + " choose another destination or set spec.backup.allowSharedRepository");
     } else if (!again(ended.get(), result != null && result.reason().equals(JobResult.WRONG_KEY))) {
       failed(Pass.reason(ended.get()), Pass.message(ended.get()));
     }

@@ -6,7 +6,6 @@ import io.kvorum.operator.crd.BackupSpec.AllowedDestinations;
 import io.kvorum.operator.crd.BackupSpec.Destination;
 import io.kvorum.operator.crd.BootstrapSpec;
 import io.kvorum.operator.crd.KvorumCluster;
-import io.kvorum.operator.crd.KvorumClusterSpec;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -37,24 +36,6 @@ public final class DestinationRules {
           name
               + " does not use the endpoint of this backup, which would receive the credentials"
               + " of its Jobs; remove the endpoint, or set it in spec.backup.destination too");
-    }
-    return Optional.empty();
-  }
-
-  /** Returns why the cluster's image cannot write to this destination, if it cannot. */
-  static Optional<String> unsupported(KvorumCluster cluster, Destination destination) {
-    boolean encrypts =
-        destination.s3() != null
-            && !(destination.s3().serverSideEncryption().isEmpty()
-                && destination.s3().kmsKeyID().isEmpty());
-    if ((encrypts || destination.azure() != null)
-        && KvorumClusterSpec.isBefore04(cluster.acceptedVersion())) {
-      return Optional.of(
-          "azure, serverSideEncryption and kmsKeyID need version 0.4.0 or later, but KvorumCluster "
-              + cluster.getMetadata().getName()
-              + " has version "
-              + cluster.acceptedVersion()
-              + "; upgrade the cluster, or choose another destination");
     }
     return Optional.empty();
   }

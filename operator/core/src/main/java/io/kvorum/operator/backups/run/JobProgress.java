@@ -5,7 +5,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.operator.shared.objects.KubernetesJson;
 import io.kvorum.operator.shared.status.Text;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * How far a Job is, as its command reports it in a line of JSON.
@@ -14,10 +13,6 @@ import java.util.regex.Pattern;
  * @param text the amount with a rate, for people
  */
 record JobProgress(String amount, String text) {
-  /** Images before 0.8.0 print only the text, which begins with the amount and a comma. */
-  private static final Pattern TEXT_ALONE =
-      Pattern.compile("[a-z][a-z ]{0,31}: [0-9.]{1,8} [kMGTP]?B[ ,][ ,./%()0-9A-Za-z]{1,100}");
-
   /** Returns the last report in the log, or one with empty texts. */
   static JobProgress last(String log) {
     return log.lines()
@@ -26,9 +21,6 @@ record JobProgress(String amount, String text) {
   }
 
   private static Optional<JobProgress> parse(String line) {
-    if (TEXT_ALONE.matcher(line).matches()) {
-      return Optional.of(new JobProgress(line.split(",", 2)[0], line));
-    }
     try {
       JsonNode report = KubernetesJson.mapper().readTree(line).path("progress");
       return Optional.of(new JobProgress(shown(report.path("amount")), shown(report.path("text"))))

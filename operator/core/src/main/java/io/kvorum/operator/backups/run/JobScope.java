@@ -31,8 +31,8 @@ public final class JobScope {
   private JobScope() {}
 
   /**
-   * Returns whether the deletion includes the recorded deltas. Older images delete every dependent,
-   * so there must be no sign of one that a user wants to keep.
+   * Returns whether the deletion includes the recorded deltas. There must be no sign of a dependent
+   * that a user wants to keep.
    */
   public static boolean cascades(BackupObservation seen) {
     KvorumBackup backup = seen.backup();
@@ -47,7 +47,7 @@ public final class JobScope {
                 .allMatch(Retention::continuous);
   }
 
-  /** Returns variables, because older images would refuse the options. */
+  /** Returns the settings for which the commands have variables. */
   public static Map<String, String> environment(Kind kind, BackupObservation seen) {
     return switch (kind) {
       case BACKUP -> {
@@ -78,11 +78,7 @@ public final class JobScope {
                 .map(one -> one.getMetadata().getName())
                 .limit(LISTED_DELTAS_MAX)
                 .toList();
-        yield Map.of(
-            "KVORUM_BACKUP_LIST_CHAINS",
-            "true",
-            "KVORUM_BACKUP_LIST_INCLUDE",
-            String.join(",", names));
+        yield Map.of("KVORUM_BACKUP_LIST_INCLUDE", String.join(",", names));
       }
     };
   }

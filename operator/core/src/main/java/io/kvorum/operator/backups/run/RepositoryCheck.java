@@ -3,7 +3,6 @@ package io.kvorum.operator.backups.run;
 import io.kvorum.operator.backups.catalog.BackupAction;
 import io.kvorum.operator.backups.catalog.BackupOwnership;
 import io.kvorum.operator.backups.catalog.JobResult;
-import io.kvorum.operator.backups.catalog.Places;
 import io.kvorum.operator.backups.catalog.StoredStatus;
 import io.kvorum.operator.backups.catalog.Turns;
 import io.kvorum.operator.backups.job.BackupJob.Kind;
@@ -19,15 +18,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Lists the repository with a Job while a backup is still Pending. The list answers two questions.
- *
- * <ol>
- *   <li>Was a backup of this name taken before? A GitOps tool that deletes and re-applies a
- *       KvorumBackup brings back neither its status nor its annotations. The stored backup is then
- *       adopted. This is not asked for backups that the operator or its tools named.
- *   <li>Is the repository another cluster's? The images of earlier releases do not check that. This
- *       is not asked once a KvorumBackup shows that the cluster has a backup there.
- * </ol>
+ * Lists the repository with a Job while a backup is still Pending, to find a backup that was taken
+ * under the same name. A GitOps tool that deletes and re-applies a KvorumBackup brings back neither
+ * its status nor its annotations, so the stored backup is adopted. Backups that the operator or its
+ * tools named need no list.
  *
  * <p>The condition RepositoryChecked records the answer, so a crash repeats at most the Job.
  */
@@ -58,7 +52,7 @@ final class RepositoryCheck {
     }
     boolean checked =
         pass.status.build().condition(KvorumBackupStatus.REPOSITORY_CHECKED).isPresent();
-    if (checked || (pass.status.job().isEmpty() && !isNeeded(destination))) {
+    if (checked || (pass.status.job().isEmpty() && !isNeeded())) {
       return true;
     }
     pass.status.destination(destination).encryptionKeySecretRef(key);
@@ -81,13 +75,12 @@ final class RepositoryCheck {
         && older.filter(one -> Turns.isQueued(one, pass.at)).count() >= LISTINGS_MAX;
   }
 
-  private boolean isNeeded(Destination destination) {
+  private boolean isNeeded() {
     if (ownership.clusterId().isEmpty()) {
       // The backup cannot begin yet, but the cluster may be waiting for it.
       return ownership.beginsWith(pass.name);
     }
-    return isNamedByUser()
-        || !(ownership.hasBackupIn(destination) || ownership.isSharingAllowed(destination));
+    return isNamedByUser();
   }
 
   private boolean isNamedByUser() {
@@ -114,30 +107,11 @@ final class RepositoryCheck {
     Optional<JobResult> earlier = earlier(listing, holdsOwn);
     if (earlier.isPresent()) {
       adopt(earlier.get());
-    } else if (listing.backups().isEmpty()
-        || holdsOwn
-        || ownership.isSharingAllowed(destination)
-        || listing.guardsRepository()) {
+    } else {
       pass.step(Phase.PENDING);
       pass.well();
       pass.condition(KvorumBackupStatus.REPOSITORY_CHECKED, Condition.Status.TRUE, "Listed", "");
-    } else {
-      JobResult newest = listing.backups().getLast();
-      run.refuse(
-          JobResult.FOREIGN_REPOSITORY,
-          foreign(
-              destination,
-              " (the newest one, %s, is of cluster %s, and this is cluster %s)"
-                  .formatted(newest.id(), newest.clusterID(), ownership.clusterId())));
     }
-  }
-
-  /** Returns the message of a backup that was refused because of the repository's other backups. */
-  static String foreign(Destination destination, String details) {
-    return ("no backup was taken, because %s holds backups of another cluster%s. To get their data"
-            + " back, create the cluster with spec.bootstrap.recovery. To keep this cluster's data,"
-            + " choose another destination or set spec.backup.allowSharedRepository")
-        .formatted(Places.address(destination), details);
   }
 
   /** Returns the newest backup that a KvorumBackup of this name took, see {@link Pass#id}. */

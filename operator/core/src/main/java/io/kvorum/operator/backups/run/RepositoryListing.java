@@ -10,13 +10,10 @@ import java.util.regex.Pattern;
  * The result of {@code kvorum backup list}.
  *
  * @param backups oldest first
- * @param guardsRepository whether {@code kvorum backup} of the same image refuses another cluster's
- *     repository by itself
  * @param complete false if only the end of the output could be read
  */
-record RepositoryListing(
-    List<JobResult> backups, boolean guardsRepository, boolean complete, boolean omitsDeltas) {
-  static final RepositoryListing EMPTY = new RepositoryListing(List.of(), false, true, false);
+record RepositoryListing(List<JobResult> backups, boolean complete, boolean omitsDeltas) {
+  static final RepositoryListing EMPTY = new RepositoryListing(List.of(), true, false);
 
   private static final Pattern OMITTED = Pattern.compile("\"omittedDeltas\":[1-9]");
 
@@ -49,9 +46,6 @@ record RepositoryListing(
         ? Optional.empty()
         : Optional.of(
             new RepositoryListing(
-                backups,
-                output.contains("\"guardsRepository\":true"),
-                output.startsWith("{\"ok\":true"),
-                OMITTED.matcher(output).find()));
+                backups, output.startsWith("{\"ok\":true"), OMITTED.matcher(output).find()));
   }
 }

@@ -8,11 +8,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.function.Predicate;
 
 /** The configuration of one member: what the specification asks for, at the place where the member runs. */
 public final class MemberConfig {
@@ -25,12 +23,6 @@ public final class MemberConfig {
           new Field("autoCompaction", "auto-compaction-retention", spec -> spec.autoCompaction() == null ? null : spec.autoCompaction().serverRetention()),
           new Field("heartbeatInterval", "heartbeat-interval", spec -> millis(spec.heartbeatInterval())),
           new Field("electionTimeout", "election-timeout", spec -> millis(spec.electionTimeout())));
-
-  /** The only options that operators before 0.8.0 left out of their hashes. This list never changes. */
-  private static final Set<String> FORMERLY_RELOADED =
-      Set.of(
-          "auto-compaction-mode", "auto-compaction-retention", "compact-hash-check-time", "corrupt-check-time", "log-level", "max-learners",
-          "max-txn-ops", "quota-backend-bytes");
 
   /** @param value returns null if the field is not set */
   private record Field(String name, String option, Function<KvorumClusterSpec, Object> value) {}
@@ -90,18 +82,9 @@ public final class MemberConfig {
 
   /** The part of the options that all members share and that only a restart changes: what of them a pod template's hash covers. */
   public static String restartHash(KvorumClusterSpec spec) {
-    return hashWithout(spec, ConfigOptions::isReloadable);
-  }
-
-  /** The same hash as operators before 0.8.0 computed it. */
-  public static String formerRestartHash(KvorumClusterSpec spec) {
-    return hashWithout(spec, FORMERLY_RELOADED::contains);
-  }
-
-  private static String hashWithout(KvorumClusterSpec spec, Predicate<String> reloadable) {
     // As they are written: whoever keeps a former name keeps the members that run with it.
     SortedMap<String, String> values = new TreeMap<>(common(spec, spec.config()));
-    values.keySet().removeIf(reloadable);
+    values.keySet().removeIf(ConfigOptions::isReloadable);
     values.put("tls", spec.tls().client().on() + "," + spec.tls().client().clientAuth() + "," + spec.tls().peer().on());
     return new ServerOptions(values).hash();
   }

@@ -90,21 +90,6 @@ public final class MemberPod {
     return Images.of(cluster.getSpec().image(), cluster.acceptedVersion(), defaults);
   }
 
-  /** Returns the user's Secrets that pods mount, as those of an operator before 0.4.0 do in the mode Secret. */
-  public static Map<Plane, String> directMounts(List<Pod> pods) {
-    Map<Plane, String> direct = new LinkedHashMap<>();
-    for (Pod pod : pods) {
-      for (Plane plane : Plane.values()) {
-        pod.getSpec().getVolumes().stream()
-            .filter(volume -> volume.getName().equals("tls-" + plane.text()) && volume.getSecret() != null)
-            .map(volume -> volume.getSecret().getSecretName())
-            .filter(secret -> !secret.equals(Names.certificate(pod.getMetadata().getName(), plane)))
-            .forEach(secret -> direct.put(plane, secret));
-      }
-    }
-    return direct;
-  }
-
   public static Pod pod(KvorumCluster cluster, KvorumMember member, OwnerReference owner, Defaults defaults, Start start) {
     KvorumClusterSpec spec = cluster.getSpec();
     String name = member.getSpec().memberName();
@@ -202,7 +187,7 @@ public final class MemberPod {
         .withSecurityContext(PodSecurity.container())
         // Its last lines are in the status of the pod, and so in the cluster's, when it cannot start.
         .withTerminationMessagePolicy("FallbackToLogsOnError")
-        // Since 0.4.0, /livez succeeds for as long as the start advances. Older members respond only when their data is open.
+        // /livez succeeds for as long as the start advances.
         .withStartupProbe(probe("/livez", 2, 5, 450))
         .withLivenessProbe(probe("/livez", 10, 5, 6))
         // A learner is ready when it serves; the label of its role keeps it away from clients.

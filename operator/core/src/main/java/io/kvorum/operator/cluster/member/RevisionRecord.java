@@ -10,6 +10,7 @@ import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.shared.objects.Defaults;
 import io.kvorum.operator.shared.objects.Digest;
 import io.kvorum.operator.shared.objects.KubernetesJson;
+import io.kvorum.operator.shared.objects.MinorVersion;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -54,13 +55,17 @@ public record RevisionRecord(
     return new RevisionRecord(cluster.getMetadata().getUid(), served, "", "", List.of(), null);
   }
 
-  /** Reads the object's annotation. One that is damaged counts as absent. */
+  /**
+   * Reads the object's annotation. One that is damaged counts as absent. So does one of a version
+   * that is too old, because no member may start with it.
+   */
   public static Optional<RevisionRecord> read(HasMetadata object) {
     try {
       return Optional.ofNullable(
               KubernetesJson.mapper()
                   .readValue(ClusterKeys.SERVED_REVISION.text(object), RevisionRecord.class))
           .filter(found -> !found.served.parsed().version().isEmpty())
+          .filter(found -> !MinorVersion.isTooOld(found.served.version()))
           .filter(found -> Api.orEmpty(found.served.image()).contains(":"));
     } catch (JsonProcessingException | IllegalArgumentException _) {
       return Optional.empty();

@@ -11,7 +11,6 @@ import io.kvorum.operator.crd.TlsSpec;
 import io.kvorum.operator.shared.objects.Defaults;
 import io.kvorum.operator.shared.objects.Digest;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
 /**
  * Tells whether a pod is of the present template. It covers the wishes that a member consumes, not the pod that they lead to: an operator of another version
@@ -29,41 +28,14 @@ public final class TemplateHash {
 
   /** The hash that an up-to-date member's pod carries. */
   public static String of(KvorumCluster cluster, Defaults defaults) {
-    return hash(cluster, defaults, MemberConfig.restartHash(cluster.getSpec()), false);
-  }
-
-  /**
-   * Returns the hash that a pod's recorded one stands for. A pod of an operator before 0.4.0 mounts the user's TLS Secret itself, and is up to date for as
-   * long as the spec names that Secret.
-   */
-  public static String normalized(String recorded, KvorumCluster cluster, Defaults defaults) {
-    String upgraded = upgraded(recorded, cluster, defaults);
-    return upgraded.equals(hash(cluster, defaults, MemberConfig.restartHash(cluster.getSpec()), true)) ? of(cluster, defaults) : upgraded;
-  }
-
-  /**
-   * Returns what a pod of this spec should record in place of a hash from before 0.8.0, which covers some reloadable options. Any other hash is returned
-   * unchanged.
-   */
-  public static String upgraded(String recorded, KvorumCluster cluster, Defaults defaults) {
-    String former = MemberConfig.formerRestartHash(cluster.getSpec());
-    String present = MemberConfig.restartHash(cluster.getSpec());
-    return Stream.of(false, true)
-        .filter(directMounts -> !former.equals(present) && recorded.equals(hash(cluster, defaults, former, directMounts)))
-        .map(directMounts -> hash(cluster, defaults, present, directMounts))
-        .findFirst()
-        .orElse(recorded);
-  }
-
-  private static String hash(KvorumCluster cluster, Defaults defaults, String options, boolean directMounts) {
     KvorumClusterSpec spec = cluster.getSpec();
     PodTemplate pod = spec.podTemplate();
     TreeMap<String, Object> wishes = new TreeMap<>();
     wishes.put("template", TEMPLATE);
     wishes.put("image", MemberPod.image(cluster, defaults));
-    wishes.put("options", options);
+    wishes.put("options", MemberConfig.restartHash(spec));
     wishes.put("jvmOptions", spec.jvmOptions());
-    wishes.put("tls", plane(spec.tls().client(), directMounts) + "/" + plane(spec.tls().peer(), directMounts));
+    wishes.put("tls", plane(spec.tls().client()) + "/" + plane(spec.tls().peer()));
     putPresent(wishes, "resources", spec.resources());
     putPresent(wishes, "affinity", pod.affinity());
     putPresent(wishes, "securityContext", pod.securityContext());
@@ -97,8 +69,8 @@ public final class TemplateHash {
     }
   }
 
-  private static String plane(TlsSpec.Plane plane, boolean directMounts) {
-    return (plane.on() ? directMounts && plane.mode() == TlsSpec.Mode.SECRET ? "secret:" + plane.secretRef() : "own" : "off")
+  private static String plane(TlsSpec.Plane plane) {
+    return (plane.on() ? "own" : "off")
         + (plane.clientAuth() == TlsSpec.ClientAuth.REQUIRED ? "+required" : "");
   }
 }

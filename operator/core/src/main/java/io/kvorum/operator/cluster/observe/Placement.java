@@ -11,18 +11,16 @@ import java.util.Set;
  * Says where the members of a cluster could run.
  *
  * @param reachable the nodes that can mount the volume of each member, by the member's name
- * @param onlyOlderPods whether an operator before 0.5.0 created all of the members' pods
  * @param podRejection why the API server would reject a new pod; it is asked only before a move
  * @param rejectedSuccessors the dry runs of this reconcile that have failed, with their reasons
  */
 public record Placement(
     List<Node> nodes,
     Map<String, Set<String>> reachable,
-    boolean onlyOlderPods,
     Optional<String> podRejection,
     Map<Successor, String> rejectedSuccessors) {
   /** The placement of a runtime that cannot move members. */
-  public static final Placement NONE = new Placement(List.of(), Map.of(), false, Optional.empty());
+  public static final Placement NONE = new Placement(List.of(), Map.of(), Optional.empty());
 
   public Placement {
     nodes = List.copyOf(nodes);
@@ -32,18 +30,15 @@ public record Placement(
 
   /** Creates the placement before any dry run of a successor. */
   public Placement(
-      List<Node> nodes,
-      Map<String, Set<String>> reachable,
-      boolean onlyOlderPods,
-      Optional<String> podRejection) {
-    this(nodes, reachable, onlyOlderPods, podRejection, Map.of());
+      List<Node> nodes, Map<String, Set<String>> reachable, Optional<String> podRejection) {
+    this(nodes, reachable, podRejection, Map.of());
   }
 
   /** Returns this placement with one more failed dry run. */
   public Placement rejecting(Successor successor, String why) {
     Map<Successor, String> rejected = new HashMap<>(rejectedSuccessors);
     rejected.put(successor, why);
-    return new Placement(nodes, reachable, onlyOlderPods, podRejection, rejected);
+    return new Placement(nodes, reachable, podRejection, rejected);
   }
 
   /**

@@ -22,12 +22,9 @@ public record PromoteTask(KvorumOperation operation, KvorumOperationSpec.Promote
 
   @Override
   public Optional<String> result(Situation situation) {
-    // Members of older releases do not report that a promotion was forced.
-    boolean unreported = request.force() && started() && !StandbyFacts.details(situation).forced();
-    String loss = unreported ? "; the source's writes after that revision may be lost" : "";
     return StandbyFacts.reported(situation)
         .filter(status -> status.state() == StandbyStatus.State.PROMOTED)
-        .map(status -> StandbyFacts.promoted(situation, status) + loss);
+        .map(status -> StandbyFacts.promoted(situation, status));
   }
 
   @Override

@@ -69,12 +69,7 @@ public sealed interface ActionParameters {
   record Restore(String keptMember, long seenRevision) implements ActionParameters {
     @Override
     public CurrentAction into(CurrentAction action) {
-      // An older operator reads the revision from the term.
-      return CurrentActionBuilder.builder(action)
-          .target(keptMember)
-          .term(seenRevision)
-          .revision(seenRevision)
-          .build();
+      return CurrentActionBuilder.builder(action).target(keptMember).revision(seenRevision).build();
     }
   }
 

@@ -4,7 +4,6 @@ import io.kvorum.operator.cluster.observe.Observation.PodState;
 import io.kvorum.operator.cluster.observe.Observation.Termination;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.Condition;
-import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -12,7 +11,7 @@ import java.util.stream.Stream;
 
 /**
  * What a failed member or {@code kvorum inspect} has said about the data, in the field {@code
- * data-state}. Releases before 0.6.0 lack that field, so their words are read instead.
+ * data-state}.
  */
 public enum DataVerdict {
   /** The member is replaced at once. */
@@ -27,23 +26,9 @@ public enum DataVerdict {
   /** The field ends its line in both log formats. The line's start may have been cut off. */
   private static final Pattern FIELD = Pattern.compile("\"data-state\": ?\"([a-z-]+)\"}\\s*$");
 
-  private static final List<String> FORMER_DAMAGE =
-      List.of(
-          "data is damaged; replace this member",
-          "has already been bootstrapped",
-          "damaged marker file");
-
-  /** How {@code kvorum inspect} reported a directory without data, and damage up to 0.3.0. */
-  private static final Pattern FORMER_INSPECTION =
-      Pattern.compile(
-          "is not a member's data directory|the log is damaged|/member/store/\\S+: .*(checksum|is"
-              + " missing|missing beside|the manifest says)");
-
   /** Whether a failed {@code kvorum inspect} has found the data damaged or absent. */
   public static boolean inspectionFoundDamage(String output) {
-    return inLog(output)
-        .map(verdict -> verdict == DAMAGED)
-        .orElseGet(() -> ofWords(output) == DAMAGED || FORMER_INSPECTION.matcher(output).find());
+    return inLog(output).equals(Optional.of(DAMAGED));
   }
 
   /** Returns the verdict of the last fatal record in the end of a log, if there is one. */
@@ -109,13 +94,6 @@ public enum DataVerdict {
           });
     }
     boolean fatal = line.contains("\"level\":\"fatal\"") || line.contains("\tfatal\t");
-    return fatal ? Optional.of(ofWords(line)) : Optional.empty();
-  }
-
-  private static DataVerdict ofWords(String text) {
-    if (FORMER_DAMAGE.stream().anyMatch(text::contains)) {
-      return text.contains("restored to an earlier time") ? DIVERGED : DAMAGED;
-    }
-    return text.contains("data directory refused") ? REFUSED : UNKNOWN;
+    return fatal ? Optional.of(UNKNOWN) : Optional.empty();
   }
 }

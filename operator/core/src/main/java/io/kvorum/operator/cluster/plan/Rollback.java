@@ -1,7 +1,6 @@
 package io.kvorum.operator.cluster.plan;
 
 import io.kvorum.operator.crd.Condition.Status;
-import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.crd.KvorumClusterStatus.FeatureLevel;
 import io.kvorum.operator.crd.KvorumClusterStatus.Version;
@@ -27,21 +26,17 @@ public final class Rollback {
   /** The first release of each feature level. For later levels, only the members can tell. */
   private static final Map<Integer, MinorVersion> FIRST_RELEASES =
       Map.of(
-          1, MinorVersion.FIRST,
-          2, MinorVersion.FIRST,
+          1, new MinorVersion(0, 1),
+          2, new MinorVersion(0, 1),
           3, new MinorVersion(0, 2),
           4, new MinorVersion(0, 3),
-          5, MinorVersion.V0_4);
-
-  /** Earlier versions do not start with damaged files, and ignore the option feature-level. */
-  private static final MinorVersion V0_5 = new MinorVersion(0, 5);
+          5, new MinorVersion(0, 4));
 
   /** The reasons of the condition. */
   public enum Reason {
     FEATURE_LEVEL_SUPPORTED,
     FEATURE_LEVEL_TOO_HIGH,
     FEATURE_LEVEL_UNKNOWN,
-    REPAIR_UNFINISHED,
     NO_EARLIER_VERSION
   }
 
@@ -80,16 +75,10 @@ public final class Rollback {
     if (!level.needs().isBefore(newest)) {
       return impossible(Reason.FEATURE_LEVEL_TOO_HIGH, "an earlier minor version", level);
     }
-    MinorVersion earliest = previous.isBefore(level.needs()) ? level.needs() : previous;
-    Optional<String> repair = unfinishedRepair(situation, earliest);
-    if (repair.isPresent()) {
-      return impossible(
-          Reason.REPAIR_UNFINISHED, "version " + earliest + " " + repair.get(), level);
-    }
     return new Finding(
         Status.TRUE,
         Reason.FEATURE_LEVEL_SUPPORTED,
-        "the cluster can return to version " + earliest + "; " + level.describe());
+        "the cluster can return to version " + previous + "; " + level.describe());
   }
 
   private static Finding impossible(Reason reason, String where, Level level) {
@@ -120,19 +109,13 @@ public final class Rollback {
     if (agreed.isEmpty() || wanted.isEmpty() || !wanted.get().isBefore(agreed.get())) {
       return Optional.empty();
     }
-    Optional<String> until =
-        level(situation).isEmpty()
-            ? Optional.of("until a member runs and reports the feature level")
-            : unfinishedRepair(situation, wanted.get());
-    return until.map(text -> "the cluster cannot return to version " + version + " " + text);
-  }
-
-  /** Returns a problem if the spec asks a version for a level that it would never enter. */
-  static Optional<String> optionProblem(KvorumClusterSpec spec) {
-    return MinorVersion.parse(spec.version())
-        .filter(version -> version.isBefore(V0_5) && spec.config().containsKey("feature-level"))
-        .map(
-            _ -> "config.feature-level needs version " + V0_5 + " or later; remove it from config");
+    if (level(situation).isPresent()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "the cluster cannot return to version "
+            + version
+            + " until a member runs and reports the feature level");
   }
 
   /** Returns the highest version that a member runs, or that all of them ran last. */
@@ -157,14 +140,6 @@ public final class Rollback {
     return version == null || version.cluster() == null ? "" : version.cluster();
   }
 
-  private static Optional<String> unfinishedRepair(Situation situation, MinorVersion wanted) {
-    return answers(situation)
-        .filter(answer -> answer.repairs().unrepaired().isPresent())
-        .filter(_ -> wanted.isBefore(V0_5))
-        .findFirst()
-        .map(answer -> "until " + answer.member() + " has repaired its files");
-  }
-
   private static Optional<Level> level(Situation situation) {
     List<Level> reported = answers(situation).flatMap(answer -> levelOf(answer).stream()).toList();
     // A restore lowers the level. Without a quorum, a lower level may be that of a lagging member.
@@ -179,17 +154,12 @@ public final class Rollback {
                 .thenComparing(Level::needs, Comparator.reverseOrder()));
   }
 
-  /**
-   * A member proves that its version supports the level. The version 0.1.0 may be release 0.3.0.
-   */
+  /** A member proves that its version supports the level. */
   private static Optional<Level> levelOf(MemberAnswer answer) {
     int number = answer.featureLevel();
     return MinorVersion.parse(answer.kvorumVersion())
         .filter(_ -> number > 0)
-        .map(running -> {
-          MinorVersion first = FIRST_RELEASES.getOrDefault(number, running);
-          return new Level(number, running.isBefore(first) ? running : first);
-        });
+        .map(running -> new Level(number, FIRST_RELEASES.getOrDefault(number, running)));
   }
 
   private static Optional<Level> stored(KvorumClusterStatus status) {

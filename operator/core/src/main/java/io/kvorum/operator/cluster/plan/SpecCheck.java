@@ -41,7 +41,7 @@ public final class SpecCheck {
   /** The first thing that is wrong; empty when the specification can be carried out. */
   public static Optional<Refusal> check(Situation situation) {
     KvorumClusterSpec spec = situation.spec();
-    Optional<String> path = versionRefusal(situation);
+    Optional<String> path = OldVersion.refusal(situation).or(() -> versionRefusal(situation));
     if (path.isPresent()) {
       return Optional.of(new Refusal(Reason.UNSUPPORTED_VERSION_PATH, path.get()));
     }
@@ -53,7 +53,7 @@ public final class SpecCheck {
     if (reserved.isPresent()) {
       return Optional.of(new Refusal(Reason.RESERVED_OPTION, "config." + reserved.get() + " is set by the operator itself; remove it from config"));
     }
-    Optional<String> option = ConfigOptions.problem(spec.config()).or(() -> Rollback.optionProblem(spec));
+    Optional<String> option = ConfigOptions.problem(spec.config());
     if (option.isPresent()) {
       return Optional.of(new Refusal(Reason.INVALID_OPTION, option.get()));
     }
@@ -77,10 +77,7 @@ public final class SpecCheck {
   private static Optional<String> versionRefusal(Situation situation) {
     String wanted = situation.spec().version();
     if (wanted.equals(situation.cluster().acceptedVersion())) {
-      // The tag of the releases before 0.4.0 can hold any build, and kvorum up runs its own build for it. Keeping that tag is no rollback.
-      return KvorumClusterSpec.isBefore04(wanted)
-          ? Optional.empty()
-          : VersionPath.refusal(Rollback.agreedVersion(situation), wanted).or(() -> Rollback.levelRefusal(situation, wanted));
+      return VersionPath.refusal(Rollback.agreedVersion(situation), wanted).or(() -> Rollback.levelRefusal(situation, wanted));
     }
     // In the middle of a rolling update, the wanted version must be able to follow each version that still runs.
     return Stream.concat(Stream.of(""), Rollback.versions(situation).stream())

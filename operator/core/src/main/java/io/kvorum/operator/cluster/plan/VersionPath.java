@@ -1,6 +1,7 @@
 package io.kvorum.operator.cluster.plan;
 
 import io.kvorum.operator.shared.objects.MinorVersion;
+import io.kvorum.operator.shared.objects.Unsupported;
 import java.util.Optional;
 
 /**
@@ -8,7 +9,8 @@ import java.util.Optional;
  * version, and the next or the previous minor version. The way back also depends on the cluster's
  * data, which {@link Rollback} checks.
  *
- * <p>Releases 0.1.0 to 0.3.0 all report 0.1.0, so each of them counts as next to 0.4.
+ * <p>Any supported version can follow one that is too old, because every release reads the data of
+ * all earlier ones. {@link OldVersion} makes sure that the old members have stopped by then.
  */
 final class VersionPath {
   private VersionPath() {}
@@ -23,7 +25,11 @@ final class VersionPath {
     if (to.isEmpty()) {
       return Optional.of("\"" + wanted + "\" is not a version");
     }
+    if (MinorVersion.isTooOld(wanted)) {
+      return Optional.of(Unsupported.version(wanted) + "; raise spec.version");
+    }
     return MinorVersion.parse(running)
+        .filter(_ -> !MinorVersion.isTooOld(running))
         .flatMap(from -> obstacle(from, to.get()))
         .map(why -> "cannot change from version " + running + " to " + wanted + ", " + why);
   }

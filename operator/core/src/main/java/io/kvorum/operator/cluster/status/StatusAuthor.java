@@ -15,7 +15,6 @@ import java.util.stream.Stream;
  * compares it with the leader election Lease to tell whether the status is kept current, so an idle
  * operator needs no heartbeat of its own.
  *
- *
  * @param identity the holder of the Lease, which is unique to one process
  * @param leaseNamespace the namespace of the Lease, or empty for an operator without one
  * @param publicLease whether the installation lets every user read the Lease

@@ -20,7 +20,6 @@ import io.kvorum.operator.cluster.rule.lifecycle.QuorumLoss;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.CurrentAction;
-import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.crd.KvorumClusterStatus.Certificate;
 import io.kvorum.operator.crd.KvorumClusterStatus.Leader;
@@ -192,8 +191,8 @@ public final class StatusWriter {
     }
     Version old = situation.status().version();
     String before = old == null ? "" : old.target() != null ? old.target() : old.cluster() != null ? old.cluster() : "";
-    // The feature level has risen since a rollback was accepted. The tag of the releases before 0.4.0 can hold any build.
-    boolean overtaken = !KvorumClusterSpec.isBefore04(before) && Rollback.levelRefusal(situation, before).isPresent();
+    // The feature level has risen since a rollback was accepted.
+    boolean overtaken = Rollback.levelRefusal(situation, before).isPresent();
     return overtaken ? Rollback.newestVersion(situation).orElse(before) : before;
   }
 

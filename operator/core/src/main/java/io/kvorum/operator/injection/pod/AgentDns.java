@@ -3,7 +3,6 @@ package io.kvorum.operator.injection.pod;
 import io.fabric8.kubernetes.api.model.PodSpec;
 import io.kvorum.operator.injection.dns.ClusterDns;
 import io.kvorum.operator.injection.pod.Outcome.Operation;
-import io.kvorum.operator.shared.keys.InjectionKeys;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,24 +22,10 @@ import java.util.stream.Collectors;
 record AgentDns(SortedSet<Integer> ports, Optional<PodResolver> resolver, Duration keepExpired) {
 
   /** Returns what the pod can have of what it asks for, with a warning for the rest. */
-  static AgentDns of(
-      PodSpec spec,
-      Wish wish,
-      AgentVersion version,
-      ClusterDns cluster,
-      Consumer<String> warnings) {
+  static AgentDns of(PodSpec spec, Wish wish, ClusterDns cluster, Consumer<String> warnings) {
     Wish.Dns asked = wish.dns();
     SortedSet<Integer> ports = new TreeSet<>();
     asked.port().ifPresent(ports::add);
-    if (version.isBefore04()) {
-      if (asked.resolver()) {
-        warnings.accept(version.ignores(InjectionKeys.DNS.name()));
-      }
-      if (asked.keepExpired().isPositive()) {
-        warnings.accept(version.ignores(InjectionKeys.DNS_KEEP_EXPIRED.name()));
-      }
-      return new AgentDns(ports, Optional.empty(), Duration.ZERO);
-    }
     Optional<PodResolver> resolver =
         asked.resolver()
             ? PodResolver.of(

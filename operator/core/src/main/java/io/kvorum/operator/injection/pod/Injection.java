@@ -25,6 +25,7 @@ import io.kvorum.operator.shared.objects.Defaults;
 import io.kvorum.operator.shared.objects.Images;
 import io.kvorum.operator.shared.objects.Names;
 import io.kvorum.operator.shared.objects.PodSecurity;
+import io.kvorum.operator.shared.objects.Unsupported;
 import io.kvorum.operator.shared.status.Text;
 import io.kvorum.operator.users.identity.AgentContainer;
 import io.kvorum.operator.users.identity.AgentSecret;
@@ -103,6 +104,10 @@ public final class Injection {
       return new Outcome.Refused(List.of("the Secret " + workload.secret() + " exists already and was not created by the operator; rename it or the workload"));
     }
     Revision.Effective served = RevisionRecord.forClients(cluster.orElseThrow(), defaults);
+    Optional<String> tooOld = Unsupported.image(served.cluster());
+    if (tooOld.isPresent()) {
+      return new Outcome.Refused(List.of(tooOld.get()));
+    }
     return injection.inject(served.cluster(), workload, port, facts, served.defaults());
   }
 
@@ -140,10 +145,9 @@ public final class Injection {
       }
       warnings.add(risk);
     }
-    AgentVersion version = new AgentVersion(cluster.acceptedVersion());
-    List<String> registration = port.map(one -> RegistrationArguments.of(pod, wish, one, version, warnings::add)).orElse(List.of());
-    AgentDns dns = AgentDns.of(spec(), wish, version, facts.clusterDns(), warnings::add);
-    AgentStorage storage = new AgentStorage(!wish.mirror().isEmpty(), wish.staleReads() && !version.isBefore04(), dns.isServed() && !version.isBefore04());
+    List<String> registration = port.map(one -> RegistrationArguments.of(pod, wish, one, warnings::add)).orElse(List.of());
+    AgentDns dns = AgentDns.of(spec(), wish, facts.clusterDns(), warnings::add);
+    AgentStorage storage = new AgentStorage(!wish.mirror().isEmpty(), wish.staleReads(), dns.isServed());
     AgentResources.Result share = AgentResources.of(spec(), wish.resources(), storage.bytes(wish.resources()), facts.limitRanges(namespace));
     if (!share.problems().isEmpty()) {
       return new Outcome.Refused(share.problems());

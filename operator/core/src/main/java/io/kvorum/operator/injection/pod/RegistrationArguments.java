@@ -18,8 +18,7 @@ final class RegistrationArguments {
   private RegistrationArguments() {}
 
   /** Returns the arguments, or none after a warning if the pod can never become ready. */
-  static List<String> of(
-      Pod pod, Wish wish, RegisteredPort port, AgentVersion version, Consumer<String> warnings) {
+  static List<String> of(Pod pod, Wish wish, RegisteredPort port, Consumer<String> warnings) {
     Wish.Registration registration = wish.registration().orElseThrow();
     if (port.container().isEmpty()
         && registration.readiness().isEmpty()
@@ -28,11 +27,7 @@ final class RegistrationArguments {
           "no container declares the port %d, so the agent runs no readinessProbe and checks only that the port is open; add it to the ports of its container"
               .formatted(port.number()));
     }
-    Optional<List<String>> probes =
-        version.isBefore04()
-            ? Optional.of(
-                LegacyProbeArguments.of(port, registration.readiness(), version, warnings))
-            : ProbeArguments.of(port, registration.readiness(), warnings);
+    Optional<List<String>> probes = ProbeArguments.of(port, registration.readiness(), warnings);
     if (probes.isEmpty()) {
       return List.of();
     }
@@ -49,12 +44,11 @@ final class RegistrationArguments {
         && pod.getMetadata().getLabels().containsKey(Sidecar.VERSION_LABEL)) {
       arguments.add(METADATA + "version=$(POD_VERSION)");
     }
-    String portFlag = version.isBefore04() ? METADATA + PORT_PREFIX : "--register-named-port=";
     port.namedPorts()
         .forEach((name, number) -> {
           // The annotation wins. The agent would not start with two numbers for one name.
           if (!metadata.containsKey(PORT_PREFIX + name)) {
-            arguments.add(portFlag + name + "=" + number);
+            arguments.add("--register-named-port=" + name + "=" + number);
           }
         });
     arguments.addAll(probes.get());

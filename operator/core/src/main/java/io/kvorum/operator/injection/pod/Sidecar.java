@@ -20,7 +20,6 @@ import io.fabric8.kubernetes.api.model.VolumeMount;
 import io.fabric8.kubernetes.api.model.VolumeMountBuilder;
 import io.kvorum.operator.cluster.member.MemberPod;
 import io.kvorum.operator.cluster.member.PodConfig;
-import io.kvorum.operator.cluster.state.RefusedWrites;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.crd.KvorumMemberStatus;
@@ -65,22 +64,11 @@ record Sidecar(
   private static final String LABEL_MOUNT = "/etc/kvorum-pod";
   private static final String TMP = "/tmp";
 
-  /** How long an agent waits for its first registration during an outage. */
-  private static final int REGISTRATION_WAIT_SECONDS = 60;
-
   /** It lies in an emptyDir, which outlives the container, so a restarted agent finds what it has saved. */
   static final String DATA_DIR = TMP + "/copy";
 
   /** Readable by the agent's user, whichever group the pod's volumes are given; only the agent's container mounts them. */
   private static final int CREDENTIALS_MODE = 0444;
-
-  /** The hook of agents before 0.6.0. It finds the agent in the directory for temporary files. */
-  private static final List<String> DEREGISTER =
-      List.of(
-          "/opt/java/bin/java", "-XX:+NeverActAsServerClassMachine", "-XX:TieredStopAtLevel=1", "-Xmx16m", "-cp", "/opt/kvorum/lib/kvorum.jar",
-          "io.kvorum.server.agent.registration.Deregister");
-
-  private static final List<String> DEREGISTER_NATIVE = List.of("/opt/kvorum/bin/kvorum", "agent", "deregister");
 
   Container container() {
     return new ContainerBuilder()
@@ -97,9 +85,9 @@ record Sidecar(
         .withStartupProbe(probe(LIVE, 1, 5, 600))
         .withLivenessProbe(probe(LIVE, 10, 5, 6))
         .withReadinessProbe(readiness())
-        .withLifecycle(registration.isEmpty() ? null : deregister())
+        .withLifecycle(registers() ? deregister() : null)
         .withVolumeMounts(mount(CREDENTIALS, CREDENTIALS_MOUNT, true), mount(DATA, TMP, null))
-        .addAllToVolumeMounts(hasHttpHooks() ? List.of(mount(LABEL, LABEL_MOUNT, true)) : List.of())
+        .addAllToVolumeMounts(registers() ? List.of(mount(LABEL, LABEL_MOUNT, true)) : List.of())
         .build();
   }
 
@@ -109,33 +97,24 @@ record Sidecar(
   }
 
   /**
-   * The threshold makes the kubelet ignore failures after the first success, with an agent of any version. The kubelet forgets that success when it or the agent
-   * restarts, so an agent that knows {@code once} remembers it too.
+   * The threshold makes the kubelet ignore failures after the first success. The kubelet forgets that success when it or the agent restarts, so with
+   * {@code once} the agent remembers it too.
    */
   private Probe readiness() {
-    boolean old = new AgentVersion(cluster.acceptedVersion()).isBefore07();
-    // An agent of 0.6.0 would wait for its registration for as long as the store refuses writes.
-    boolean delayed = old && hasHttpHooks() && refusesWrites();
     List<String> query = new ArrayList<>();
-    if (hasHttpHooks() && !delayed) {
+    if (registers()) {
       query.add("registered");
     }
-    if (!old && !survivesOutages() && !wish.continuousReadiness()) {
+    if (!survivesOutages() && !wish.continuousReadiness()) {
       query.add("once");
     }
     String path = (survivesOutages() ? LIVE : "/readyz") + (query.isEmpty() ? "" : "?" + String.join("&", query));
-    Probe probe = probe(path, 2, 3, wish.continuousReadiness() ? 2 : Integer.MAX_VALUE);
-    probe.setInitialDelaySeconds(delayed ? REGISTRATION_WAIT_SECONDS : null);
-    return probe;
-  }
-
-  private boolean refusesWrites() {
-    return cluster.readOnlyStandby() || cluster.known().condition("Degraded").filter(degraded -> RefusedWrites.isReason(degraded.reason())).isPresent();
+    return probe(path, 2, 3, wish.continuousReadiness() ? 2 : Integer.MAX_VALUE);
   }
 
   /** A pod without keys of its own needs only the last known records, or only its first registration. */
   private boolean survivesOutages() {
-    return wish.staleReads() || ((dns.resolver().isPresent() || hasHttpHooks()) && wish.declaration().prefixes().isEmpty());
+    return wish.staleReads() || ((dns.resolver().isPresent() || registers()) && wish.declaration().prefixes().isEmpty());
   }
 
   private List<String> arguments() {
@@ -184,20 +163,18 @@ record Sidecar(
     List<EnvVar> environment = new ArrayList<>();
     environment.add(downward("POD_NAME", "metadata.name"));
     environment.add(downward("POD_IP", "status.podIP"));
-    // This is not a flag, because agents before 0.6.0 refuse flags that they do not know.
+    // This is not an argument, which the repair compares between pods.
     environment.add(variable("KVORUM_AGENT_ADVERTISE_CLIENT_URL", "http://127.0.0.1:" + wish.port()));
-    if (wish.port() != Wishes.DEFAULT_PORT && !new AgentVersion(cluster.acceptedVersion()).isBefore04()) {
+    if (wish.port() != Wishes.DEFAULT_PORT) {
       // This is for `kvorum services` in the container. The agent itself has --endpoints.
       environment.add(variable("ETCDCTL_ENDPOINTS", "http://127.0.0.1:" + wish.port()));
     }
-    if (!registration.isEmpty()) {
+    if (registers()) {
       // Kubernetes gives a pod its node's topology labels when it is bound to it.
       environment.add(downward("POD_ZONE", "metadata.labels['" + ZONE_LABEL + "']"));
       if (versioned) {
         environment.add(downward("POD_VERSION", "metadata.labels['" + VERSION_LABEL + "']"));
       }
-    }
-    if (hasHttpHooks()) {
       // These are not arguments, which the repair compares between pods.
       environment.add(variable("KVORUM_AGENT_POD_LABEL", LABEL_MOUNT + "/inject=" + cluster.getMetadata().getName()));
       environment.add(variable("KVORUM_AGENT_POD_HOOK_PASSWORD", hookPassword));
@@ -236,18 +213,16 @@ record Sidecar(
 
   /** Kubernetes runs it when the pod's end begins, beside the application's own, and long before the agent's SIGTERM. */
   private Lifecycle deregister() {
-    List<String> command = Images.hasNativeAgents(cluster, defaults) ? DEREGISTER_NATIVE : DEREGISTER;
-    LifecycleHandler exec = new LifecycleHandlerBuilder().withNewExec().withCommand(command).endExec().build();
-    return new LifecycleBuilder().withPreStop(hasHttpHooks() ? hook("/deregister") : exec).build();
+    return new LifecycleBuilder().withPreStop(hook("/deregister")).build();
   }
 
-  private boolean hasHttpHooks() {
-    return !registration.isEmpty() && !new AgentVersion(cluster.acceptedVersion()).isBefore06();
+  private boolean registers() {
+    return !registration.isEmpty();
   }
 
   /** Returns the preStop hook of an application's container. */
   LifecycleHandler drain(long seconds, long limitSeconds) {
-    return hasHttpHooks()
+    return registers()
         ? hook("/drain?seconds=" + seconds + "&limit=" + limitSeconds)
         : new LifecycleHandlerBuilder().withNewSleep(seconds).build();
   }
@@ -263,7 +238,7 @@ record Sidecar(
     volumes.add(
         new VolumeBuilder().withName(CREDENTIALS).withNewSecret().withSecretName(workload.secret()).withDefaultMode(CREDENTIALS_MODE).endSecret().build());
     volumes.add(new VolumeBuilder().withName(DATA).withNewEmptyDir().endEmptyDir().build());
-    if (hasHttpHooks()) {
+    if (registers()) {
       String field = "metadata.labels['" + InjectionKeys.INJECT + "']";
       volumes.add(new VolumeBuilder().withName(LABEL).withNewDownwardAPI().addNewItem().withPath("inject").withNewFieldRef("v1", field).endItem().endDownwardAPI().build());
     }

@@ -138,9 +138,6 @@ public final class ClusterKeys {
   public static final Key<String> CERTIFICATES_HASH =
       annotation("kvorum.io/certificates-hash", TEXT, OPERATOR);
 
-  /** The operator may correct the placement of this pod. Pods from before 0.5.0 lack it. */
-  public static final Key<String> MOVABLE = annotation("kvorum.io/movable", TEXT, OPERATOR);
-
   /** A pod has the value that the operator gave the cluster autoscaler's annotation. */
   public static final Key<String> SAFE_TO_EVICT =
       annotation("kvorum.io/safe-to-evict", TEXT, OPERATOR);
@@ -160,9 +157,6 @@ public final class ClusterKeys {
   /** A KvorumCluster and its members have the last revision of the spec that served. */
   public static final Key<String> SERVED_REVISION =
       annotation("kvorum.io/served-revision", JSON, OPERATOR);
-
-  /** Operators before 0.5.0 kept the image that a KvorumMember last served with. */
-  public static final Key<String> LAST_IMAGE = annotation("kvorum.io/last-image", TEXT, OPERATOR);
 
   /** The Secret of a CA has the phase of its rotation. */
   public static final Key<String> ROTATION_PHASE =

@@ -92,8 +92,7 @@ public record BackupStorage(Destination destination, String encryptionKeySecretR
       given(arguments, "--s3-sse=", s3.serverSideEncryption());
       given(arguments, "--s3-sse-kms-key-id=", s3.kmsKeyID());
     } else if (destination.gcs() != null) {
-      // Versions before 0.4.0 know the option only by this name.
-      given(arguments, "--s3-endpoint=", destination.endpoint());
+      given(arguments, "--gcs-endpoint=", destination.endpoint());
     } else if (destination.azure() != null) {
       arguments.add("--azure-account=" + destination.azure().account());
       given(arguments, "--azure-endpoint=", destination.endpoint());

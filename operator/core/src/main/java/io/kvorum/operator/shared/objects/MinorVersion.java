@@ -7,10 +7,8 @@ import java.util.regex.Pattern;
 
 /** The first two numbers of a Kvorum version. All its patch versions read the same data. */
 public record MinorVersion(int major, int minor) implements Comparable<MinorVersion> {
-  /** The first release that reports its own number. Those before it all report 0.1.0. */
-  public static final MinorVersion V0_4 = new MinorVersion(0, 4);
-
-  public static final MinorVersion FIRST = new MinorVersion(0, 1);
+  /** The earliest version whose members, agents and Jobs this operator runs. */
+  public static final MinorVersion OLDEST_SUPPORTED = new MinorVersion(0, 8);
 
   private static final Pattern NUMBERS = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\.\\d{1,4}.*");
   private static final Comparator<MinorVersion> ORDER =
@@ -26,12 +24,15 @@ public record MinorVersion(int major, int minor) implements Comparable<MinorVers
         : Optional.empty();
   }
 
-  /** Returns the earliest version that this one can follow directly, which may be this one. */
+  /** Whether the text is a version before {@link #OLDEST_SUPPORTED}. */
+  public static boolean isTooOld(String version) {
+    return parse(version).filter(minor -> minor.isBefore(OLDEST_SUPPORTED)).isPresent();
+  }
+
+  /** Returns the earliest supported version that this one can follow, which may be this one. */
   public MinorVersion earliestPredecessor() {
-    if (equals(V0_4) || equals(FIRST)) {
-      return FIRST;
-    }
-    return new MinorVersion(major, Math.max(0, minor - 1));
+    MinorVersion previous = new MinorVersion(major, Math.max(0, minor - 1));
+    return previous.isBefore(OLDEST_SUPPORTED) ? this : previous;
   }
 
   public boolean isBefore(MinorVersion other) {

@@ -13,7 +13,7 @@ import java.util.Optional;
  * @param incidents how many separate faults caused those repairs
  */
 public record RepairReport(Optional<Damage> unrepaired, List<Repair> finished, int incidents) {
-  /** The report of a member without damage, and of any member before 0.5.0. */
+  /** The report of a member without damage. */
   public static final RepairReport NONE = new RepairReport(Optional.empty(), List.of(), 0);
 
   private static final int TEXT_BYTES = 300;

@@ -34,7 +34,7 @@ public record StandbyReport(Optional<StandbyStatus> leader, Details details, Opt
       boolean forced,
       long skippedRevisions,
       Optional<Instant> caughtUp) {
-    /** Members of older releases send none of these fields. */
+    /** The details of a cluster that has reported none. */
     public static final Details NONE = new Details(false, false, false, 0, Optional.empty());
   }
 

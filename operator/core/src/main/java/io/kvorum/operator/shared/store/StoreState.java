@@ -68,7 +68,7 @@ public record StoreState(
    * @param leaderId the leader that it knows, 0 for none
    * @param raftIndex index of the last entry of its log
    * @param lastLogTerm term of the last entry of its log, for the choice of a survivor
-   * @param kvorumVersion version of the process, e.g. 0.1.0
+   * @param kvorumVersion version of the process, e.g. 0.9.0
    * @param configHash hash of the configuration that the process runs with
    * @param certificateFingerprints all certificates that it uses or trusts, as ROLE:SHA-256, such as PEER_CA:0a1b
    * @param clock how its wall clock stands to the operator's; empty when it does not tell

@@ -118,11 +118,12 @@ class BackupJobTest {
   }
 
   @Test
-  void compressionIsAskedForWithAVariableThatOlderImagesIgnore() {
+  void aBackupIsCompressedOnlyIfTheSpecSaysSo() {
     for (boolean compress : List.of(true, false)) {
       Job job = backup(Examples.cluster("  backup: {compress: " + compress + "}\n"), storage(PVC), KvorumBackupSpec.Type.FULL, 0);
+      assertThat(container(job).getArgs().contains("--compress")).isEqualTo(compress);
       assertThat(container(job).getEnv().stream().map(variable -> variable.getName() + "=" + variable.getValue()))
-          .isEqualTo(compress ? List.of("KVORUM_PROGRESS_JSON=true", "KVORUM_BACKUP_WARN_ONLY=true", "KVORUM_BACKUP_COMPRESS=true") : List.of("KVORUM_PROGRESS_JSON=true", "KVORUM_BACKUP_WARN_ONLY=true"));
+          .containsExactly("KVORUM_PROGRESS_JSON=true", "KVORUM_BACKUP_WARN_ONLY=true");
     }
   }
 

@@ -78,7 +78,7 @@ class CloudStorageTest {
       assertThat(container(pod).getEnv())
           .noneMatch(variable -> variable.getName().startsWith("AWS"));
       assertThat(container(pod).getArgs())
-          .contains("--destination=gs://safe", "--s3-endpoint=https://gcs.example");
+          .contains("--destination=gs://safe", "--gcs-endpoint=https://gcs.example");
     }
   }
 

@@ -13,8 +13,6 @@ import io.kvorum.operator.crd.KvorumBackupSpec.Type;
 import io.kvorum.operator.crd.KvorumBackupStatus;
 import io.kvorum.operator.crd.KvorumBackupStatus.Phase;
 import io.kvorum.operator.crd.KvorumBackupStatusBuilder;
-import io.kvorum.operator.crd.KvorumClusterStatus;
-import io.kvorum.operator.crd.KvorumClusterStatusBuilder;
 import io.kvorum.operator.model.Specs;
 import io.kvorum.operator.shared.keys.BackupKeys;
 import io.kvorum.operator.shared.status.EventReason;
@@ -177,7 +175,7 @@ class BackupPlannerTest {
     assertThat(world.actions.getLast()).isEqualTo(new BackupAction.DeleteJob("x-backup-1"));
     world.later(Duration.ofMinutes(1)).pass("x");
     for (int i = 0; i < 100; i++) {
-      world.job("x", JobState.Phase.RUNNING, "", "log: " + i + ".0 MB, 1.0 kB/s");
+      world.progress("x", "log: " + i + ".0 MB", "1.0 kB/s");
       world.later(Duration.ofMinutes(1)).pass("x");
     }
     assertThat(world.status("x").heartbeatAt()).isEqualTo(world.now.toString());
@@ -378,15 +376,6 @@ class BackupPlannerTest {
     assertThat(told()).containsExactly(EventReason.BACKUP_FAILED);
   }
 
-  @ParameterizedTest
-  @CsvSource({"0.1.0, FAILED", "0.4.0, RUNNING"})
-  void anOptionOfVersion04NeedsAClusterOfThatVersion(String version, Phase expected) {
-    world.cluster.setSpec(Specs.with(world.cluster.getSpec(), "version", version));
-    world.cluster.setStatus(KvorumClusterStatusBuilder.builder(world.cluster.getStatus()).version(new KvorumClusterStatus.Version(version, version)).build());
-
-    assertThat(begin(Map.of("destination", Map.of("s3", Map.of("bucket", "b", "kmsKeyID", "key")))).phase()).isEqualTo(expected);
-  }
-
   @Test
   void theStatusSaysWhichSpecificationItIsAbout() {
     world.backup("x", Map.of()).getMetadata().setGeneration(3L);
@@ -400,7 +389,7 @@ class BackupPlannerTest {
     world.pass("x");
     world.job("x", JobState.Phase.RUNNING, "", "");
     assertThat(world.pass("x").status().message()).isEmpty();
-    world.job("x", JobState.Phase.RUNNING, "", "log: 1.0 MB, 100.0 kB/s");
+    world.progress("x", "log: 1.0 MB", "100.0 kB/s");
     assertThat(world.pass("x").status().message()).isEqualTo("log: 1.0 MB, 100.0 kB/s");
     world.succeed("x", world.taken("x", "full", 42, ""));
     assertThat(world.pass("x").status().message()).isEmpty();

@@ -336,7 +336,9 @@ class ForgedBackupsTest {
     store("other-aaaaaaaa", world.now, "f1");
     create("mine", Map.of("destination", Map.of("s3", Map.of("bucket", "other"))), NIGHTLY);
     world.later(Duration.ofSeconds(3));
-    assertThat(world.pass("mine").status().reason()).isEqualTo("ForeignRepository");
+    assertThat(world.pass("mine").action().orElseThrow())
+        .isInstanceOfSatisfying(
+            BackupAction.CreateJob.class, job -> assertThat(job.shared()).isFalse());
   }
 
   @Test

@@ -25,11 +25,6 @@ class JobProgressTest {
   }
 
   @Test
-  void anEarlierImageReportsInItsText() {
-    assertThat(JobProgress.last("log: 1.0 MB, 1.0 kB/s\n").amount()).isEqualTo("log: 1.0 MB");
-  }
-
-  @Test
   void aJobAdvancesOnlyWhenItsAmountChangesAndItsProgressEndsWithIt() {
     World world = new World();
     world.backup("b", Map.of());

@@ -136,21 +136,15 @@ class RecreatedObjectsTest {
     recreateCluster("e0");
     world.actions.clear();
 
-    KvorumBackupStatus refused = begin("tuesday");
-
-    assertThat(refused.phase()).isEqualTo(Phase.FAILED);
-    assertThat(refused.reason()).isEqualTo("ForeignRepository");
-    assertThat(refused.message())
-        .contains("s3://b/p ", "monday-00000001", "cluster c1", "cluster e0")
-        .contains("spec.bootstrap.recovery", "spec.backup.allowSharedRepository");
-    assertThat(world.actions).isEmpty();
+    begin("tuesday");
+    assertThat(job().shared()).isFalse();
   }
 
   @Test
-  void theEndOfAListIsEnoughToRefuseAndAnUnreadableListIsNoPermission() {
-    repositoryHolds("a-00000001 f1", "b-00000002 f1");
+  void theEndOfAListIsEnoughToFindABackupAndAnUnreadableListIsNoAnswer() {
+    repositoryHolds("a-00000001 c1", "cut-00000002 c1");
     world.listing = world.listing.substring(40);
-    assertThat(begin("cut").reason()).isEqualTo("ForeignRepository");
+    assertThat(begin("cut").artefact().id()).isEqualTo("cut-00000002");
 
     world.listing = null;
     begin("unreadable");
@@ -192,9 +186,8 @@ class RecreatedObjectsTest {
   }
 
   @Test
-  void anImageThatGuardsTheRepositoryDecidesByItself() {
+  void theJobRefusesTheRepositoryOfAnotherCluster() {
     repositoryHolds("a-00000001 f1");
-    world.listing = world.listing.replaceFirst("}$", ",\"guardsRepository\":true}");
     begin("x");
     assertThat(job().shared()).isFalse();
     world.fail("x", "ForeignRepository");
@@ -219,7 +212,10 @@ class RecreatedObjectsTest {
   void aClusterWritesToTheRepositoryThatItWasRestoredFrom() {
     repositoryHolds("a-00000001 f1");
     beginWith(Map.of("location", "s3://b/other"));
-    assertThat(begin("x").reason()).isEqualTo("ForeignRepository");
+    begin("x");
+    assertThat(job().shared()).isFalse();
+    world.fail("x", "ForeignRepository");
+    world.pass("x");
     beginWith(Map.of("location", "s3://b/p/backups/a-00000001.json"));
     assertThat(begin("y").phase()).isEqualTo(Phase.RUNNING);
     assertThat(job().shared()).isTrue();
@@ -235,7 +231,7 @@ class RecreatedObjectsTest {
   void aNewClusterIdAfterARecoveryOrARestoreInPlaceKeepsTheRepository() {
     take("n1", NIGHTLY, "");
     take("d1", DELTA, "n1");
-    assertThat(world.listings).as("only the first backup lists").isEqualTo(1);
+    assertThat(world.listings).as("the operator has named these backups").isZero();
     repositoryHolds("n1-00000001 c1");
     world.status(Map.of("clusterID", "c2"));
     assertThat(begin("after").phase()).isEqualTo(Phase.RUNNING);
@@ -478,7 +474,10 @@ class RecreatedObjectsTest {
   void theBackupOfALostClusterIsFoundButDoesNotOpenTheRepositoryToAnEmptyOne() {
     repositoryHolds("monday-0000000a f1");
     assertThat(begin("monday").artefact().clusterID()).isEqualTo("f1");
-    assertThat(begin("tuesday").reason()).isEqualTo("ForeignRepository");
+    begin("tuesday");
+    assertThat(job().shared()).isFalse();
+    world.fail("tuesday", "ForeignRepository");
+    world.pass("tuesday");
     assertDeletionKeepsTheData("monday");
   }
 

@@ -103,8 +103,7 @@ class StuckBackupsTest {
       case JOB_IS_REFUSED -> world.jobs.get(stuck).clear();
       case JOB_KEEPS_FAILING -> world.fail(stuck, "DestinationUnavailable");
       case DELETION_NEVER_STARTS -> world.delete(stuck);
-      case JOB_HANGS ->
-          world.job(stuck, JobState.Phase.RUNNING, "", "log: 1.0 MB, " + world.now.toEpochMilli());
+      case JOB_HANGS -> world.progress(stuck, "log: 1.0 MB", world.now.toEpochMilli() + " B/s");
       default -> world.job(stuck, JobState.Phase.WAITING, "", "there is no PVC missing");
     }
     return true;
@@ -200,7 +199,7 @@ class StuckBackupsTest {
       world.later(TICK).pass(name);
     }
     for (int megabytes = 1; megabytes < 100; megabytes++) {
-      world.job("long", JobState.Phase.RUNNING, "", "log: " + megabytes + ".0 MB, 1.0 kB/s");
+      world.progress("long", "log: " + megabytes + ".0 MB", "1.0 kB/s");
       world.later(Pass.WATCHING);
       List.copyOf(world.backups.keySet()).forEach(world::pass);
     }

@@ -57,7 +57,7 @@ public final class World {
 
   public World() {
     cluster.setMetadata(new ObjectMetaBuilder().withName("c").withUid("u").withGeneration(1L).withCreationTimestamp("2026-01-01T00:00:00Z").build());
-    cluster.setSpec(Specs.with(Specs.with(Specs.base(), "version", "0.4.0"), "backup", Map.of("destination", Map.of("s3", Map.of("bucket", "b", "prefix", "/p/")))));
+    cluster.setSpec(Specs.with(Specs.with(Specs.base(), "version", "0.9.0"), "backup", Map.of("destination", Map.of("s3", Map.of("bucket", "b", "prefix", "/p/")))));
     members("c-0 LEADER 0", "c-1 VOTER 7", "c-2 VOTER 3");
   }
 
@@ -218,6 +218,11 @@ public final class World {
     jobs.get(backup).put(name, phase == JobState.Phase.RUNNING ? next.withProgress(message) : next);
   }
 
+  /** The running Job prints how much it has processed, and at which rate. */
+  public void progress(String backup, String amount, String rate) {
+    job(backup, JobState.Phase.RUNNING, "", "{\"progress\":{\"amount\":\"%1$s\",\"text\":\"%1$s, %2$s\"}}".formatted(amount, rate));
+  }
+
   /** The Job under way ends well with this result; @param fields of the JSON object behind ok */
   void succeed(String backup, String fields) {
     job(backup, JobState.Phase.SUCCEEDED, "{\"ok\":true," + fields + "}", "");
@@ -231,7 +236,7 @@ public final class World {
   String taken(String backup, String type, long revision, String previous) {
     BackupAction.CreateJob job = (BackupAction.CreateJob) actions.getLast();
     return "\"id\":\"" + job.id() + "\",\"type\":\"" + type + "\",\"uri\":\"s3://b/p/backups/" + job.id() + ".json\",\"sha256\":\"ab\",\"sizeBytes\":1048576,"
-        + "\"newBytes\":1024,\"fromRevision\":1,\"toRevision\":" + revision + ",\"clusterID\":\"" + cluster.getStatus().clusterID() + "\",\"version\":\"0.1.0\",\"contentHash\":77,"
+        + "\"newBytes\":1024,\"fromRevision\":1,\"toRevision\":" + revision + ",\"clusterID\":\"" + cluster.getStatus().clusterID() + "\",\"version\":\"0.9.0\",\"contentHash\":77,"
         + "\"contentHashRevision\":" + revision + ",\"contentHashCompactRevision\":-1,\"previous\":\"" + previous + "\",\"member\":\"c-2\",\"seconds\":1.5";
   }
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.operator.backups.catalog.BackupAction;
 import io.kvorum.operator.backups.catalog.Retention;
-import io.kvorum.operator.backups.run.JobState;
 import io.kvorum.operator.backups.run.World;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumBackupScheduleStatus;
@@ -102,7 +101,7 @@ class SchedulePlannerTest {
     world.backup("x", Map.of());
     world.later(Duration.ofSeconds(3)).pass("x");
     for (int minute = 1; minute <= 181; minute++) {
-      world.job("x", JobState.Phase.RUNNING, "", "log: " + minute + ".0 MB, 1.0 kB/s");
+      world.progress("x", "log: " + minute + ".0 MB", "1.0 kB/s");
       world.pass("x");
       world.later(Duration.ofMinutes(1)).passSchedule("s", false);
     }

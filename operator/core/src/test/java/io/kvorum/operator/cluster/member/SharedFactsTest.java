@@ -178,7 +178,7 @@ class SharedFactsTest {
     }
 
     assertThat(names)
-        .contains("\"KVORUM_BACKUP_COMPRESS\"", "\"DeltaGap\"")
+        .contains("\"KVORUM_BACKUP_CLOSE_CHAIN\"", "\"DeltaGap\"")
         .filteredOn(name -> !store.contains(name) && !store.contains(flag(name)))
         .isEmpty();
   }

@@ -241,7 +241,7 @@ class BackupRungsTest {
     CurrentAction current = plan.currentAction().orElseThrow();
     assertThat(current.type()).isEqualTo(CurrentAction.Type.RESTORE_IN_PLACE);
     assertThat(current.target()).as("the leader's volume is kept").isEqualTo("c-0");
-    assertThat(current.term()).isEqualTo(4000);
+    assertThat(current.revision()).isEqualTo(4000);
   }
 
   @ParameterizedTest
@@ -254,7 +254,7 @@ class BackupRungsTest {
     Scene.One restored = scene.add(3, true);
     restored.answer = null;
     restored.listed = null;
-    restored.pod = new Observation.PodState("c-3", "uid-3", Scene.NOW, scene.template, "0.1.0", false, false, false, "", "Unschedulable: no room", 0, false, false, "Unschedulable");
+    restored.pod = new Observation.PodState("c-3", "uid-3", Scene.NOW, scene.template, "0.8.0", false, false, false, "", "Unschedulable: no room", 0, false, false, "Unschedulable");
     if (oneIsDown) {
       scene.dead(2, "");
     }
@@ -269,7 +269,7 @@ class BackupRungsTest {
     scene.dead(0, "").dead(1, "").dead(2, "");
     scene.listKnown = false;
     Plan plan = operate(scene, Map.of("clusterRef", "c", "restoreInPlace", Map.of("backupRef", "b", "acknowledgeDataLoss", true)));
-    assertThat(plan.currentAction().orElseThrow().term()).isEqualTo(1_000_000_120L);
+    assertThat(plan.currentAction().orElseThrow().revision()).isEqualTo(1_000_000_120L);
   }
 
   @Test

@@ -50,7 +50,7 @@ class ConditionsTest {
   void twoVotersOnTwoNodesAreSpread() {
     Scene scene = Scene.of(2);
     assertThat(scene.written().condition("FaultDomainsSpread").orElseThrow().reason()).isEqualTo("Spread");
-    scene.pod(1, pod -> new PodState("c-1", "uid-1", pod.createdAt(), "t1", "0.1.0", true, true, false, "n0", "", 0, true));
+    scene.pod(1, pod -> new PodState("c-1", "uid-1", pod.createdAt(), "t1", "0.8.0", true, true, false, "n0", "", 0, true));
     assertThat(scene.written().condition("FaultDomainsSpread").orElseThrow().message()).isEqualTo("2 of 2 voters run on one node");
   }
 

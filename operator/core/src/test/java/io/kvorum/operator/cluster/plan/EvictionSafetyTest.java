@@ -58,7 +58,7 @@ class EvictionSafetyTest {
     }
     nodes.add(
         new Node("free", Map.of(Spread.ZONE, zone), Optional.of(Scene.NOW).filter(_ -> usable)));
-    var placement = new Placement(nodes, Map.of("c-0", reachable), false, Optional.empty());
+    var placement = new Placement(nodes, Map.of("c-0", reachable), Optional.empty());
     Situation situation = new Situation(scene.observe().withPlacement(placement));
 
     assertThat(new Moves(situation).hasSpareNode(situation.member("c-0").orElseThrow()))

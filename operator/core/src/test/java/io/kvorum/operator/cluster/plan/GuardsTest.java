@@ -54,7 +54,7 @@ class GuardsTest {
   void g2AnAnswerOfSixSecondsAgoIsNone() {
     Scene scene = Scene.of(3).answer(1, answer -> new MemberAnswer(
         answer.member(), Scene.NOW.minusSeconds(6), answer.clusterId(), answer.memberId(), answer.leaderId(), answer.term(), 7, 5000, 5000, 1, 1, 1, false, true,
-        "0.1.0", "3.6.0", "c1", answer.certificateFingerprints(), List.of()));
+        "0.8.0", "3.6.0", "c1", answer.certificateFingerprints(), List.of()));
     assertThat(guard(scene, Kind.RESTART)).contains("G2");
   }
 

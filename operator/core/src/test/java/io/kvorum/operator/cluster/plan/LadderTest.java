@@ -316,7 +316,7 @@ class LadderTest {
     scene.pod(0, pod -> Change.template(pod, "t2")).pod(2, pod -> Change.template(pod, "t2"));
     assertThat(scene.plan().events()).extracting(event -> event.reason()).contains(EventReason.RESTARTING).doesNotContain(EventReason.ROLLOUT_COMPLETED);
     scene.current(scene.plan().currentAction().orElseThrow());
-    scene.pod(1, pod -> new PodState("c-1", "uid-new", pod.createdAt(), "t2", "0.1.0", true, true, false, "n1", "", 0, true));
+    scene.pod(1, pod -> new PodState("c-1", "uid-new", pod.createdAt(), "t2", "0.8.0", true, true, false, "n1", "", 0, true));
     assertThat(scene.plan().events()).extracting(event -> event.reason()).contains(EventReason.RESTARTED, EventReason.ROLLOUT_COMPLETED);
   }
 
@@ -384,11 +384,11 @@ class LadderTest {
 
   @Test
   void aRefusedVersionIsNotRolled() {
-    Scene scene = Scene.of(3).spec("version", "0.3.0");
+    Scene scene = Scene.of(3).spec("version", "0.10.0");
     scene.template = "t2";
     assertThat(scene.plan().action()).isEmpty();
     assertThat(scene.written().condition("SpecAccepted").orElseThrow().reason()).isEqualTo("UnsupportedVersionPath");
-    assertThat(scene.written().version().target()).isEqualTo("0.1.0");
+    assertThat(scene.written().version().target()).isEqualTo("0.8.0");
   }
 
   @Test

@@ -92,12 +92,12 @@ class MessageWordingTest {
 
   @Test
   void eachRefusedSpecificationIsToldOnce() {
-    Scene scene = Scene.of(3).spec("version", "0.9.0");
+    Scene scene = Scene.of(3).spec("version", "0.19.0");
     assertThat(tells(scene, EventReason.SPEC_REJECTED)).isTrue();
     scene.conditions = reworded(scene.written().conditions());
     assertThat(tells(scene, EventReason.SPEC_REJECTED)).isFalse();
     scene.missingSecrets = List.of("a", "b");
-    scene.spec("version", "0.1.0");
+    scene.spec("version", "0.8.0");
     assertThat(tells(scene, EventReason.SPEC_REJECTED)).as("for another reason").isTrue();
     assertThat(scene.written().condition("SpecAccepted").orElseThrow().message())
         .isEqualTo("secret a does not exist; secret b does not exist");

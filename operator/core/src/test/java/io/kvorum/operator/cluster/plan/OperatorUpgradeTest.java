@@ -4,11 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.cluster.member.MemberConfig;
-import io.kvorum.operator.cluster.member.MemberPod;
 import io.kvorum.operator.cluster.member.PodConfig;
 import io.kvorum.operator.cluster.member.TemplateHash;
 import io.kvorum.operator.crd.KvorumCluster;
-import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.crd.KvorumMemberSpec;
 import io.kvorum.operator.crd.StartMode;
 import io.kvorum.operator.model.Specs;
@@ -28,19 +26,17 @@ class OperatorUpgradeTest {
   private static final Defaults DEFAULTS = new Defaults("kvorum/kvorum", "cluster.local");
 
   @ParameterizedTest
-  @MethodSource("io.kvorum.operator.release.Release#all")
+  @MethodSource("io.kvorum.operator.release.Release#supported")
   void noMemberOfAReleasedOperatorIsRestarted(Release release) throws IOException {
     assertThat(release.members())
         .isNotEmpty()
         .allSatisfy(member -> {
           Scene scene = Scene.of(0);
           scene.cluster.setSpec(cluster(member).getSpec());
+          // The recorded specs and their hashes all have a version that is too old.
+          scene.spec("version", scene.version.target());
           scene.auth = Optional.of(scene.cluster.getSpec().wantsAuth());
-          scene.template =
-              TemplateHash.normalized(
-                  member.pod().getMetadata().getAnnotations().get(ClusterKeys.TEMPLATE_HASH.name()),
-                  cluster(member),
-                  DEFAULTS);
+          scene.template = ClusterKeys.TEMPLATE_HASH.text(member.pod());
           IntStream.range(0, 3).forEach(ordinal -> scene.add(ordinal, false));
           scene.template = TemplateHash.of(cluster(member), DEFAULTS);
 
@@ -50,36 +46,9 @@ class OperatorUpgradeTest {
         });
   }
 
-  @ParameterizedTest
-  @MethodSource("io.kvorum.operator.release.Release#all")
-  void aMemberThatMountsTheUsersSecretIsRestartedWhenTheSpecLeavesIt(Release release)
-      throws IOException {
-    if (!KvorumClusterSpec.isBefore04(release.version())) {
-      assertThat(
-              MemberPod.directMounts(release.members().stream().map(Release.Member::pod).toList()))
-          .as("since 0.4.0, members mount the operator's copy")
-          .isEmpty();
-      return;
-    }
-    assertThat(release.members())
-        .filteredOn(member -> !MemberPod.directMounts(List.of(member.pod())).isEmpty())
-        .isNotEmpty()
-        .allSatisfy(member -> {
-          KvorumCluster changed =
-              Serialization.unmarshal(
-                  Serialization.asJson(cluster(member))
-                      .replace("\"secretRef\":\"", "\"secretRef\":\"other-"),
-                  KvorumCluster.class);
-          String recorded =
-              member.pod().getMetadata().getAnnotations().get(ClusterKeys.TEMPLATE_HASH.name());
-          assertThat(TemplateHash.normalized(recorded, changed, DEFAULTS))
-              .isNotEqualTo(TemplateHash.of(changed, DEFAULTS));
-        });
-  }
-
   /** A running pod gets no new mounts, and its container reads the file again when it restarts. */
   @ParameterizedTest
-  @MethodSource("io.kvorum.operator.release.Release#all")
+  @MethodSource("io.kvorum.operator.release.Release#supported")
   void itsMembersKeepTheirOptions(Release release) throws IOException {
     for (Release.Member member : release.members()) {
       KvorumCluster cluster = cluster(member);
@@ -90,8 +59,7 @@ class OperatorUpgradeTest {
                   Specs.of(Map.of("memberName", "kv-0"), KvorumMemberSpec.class),
                   new MemberConfig.Beginning(StartMode.EXISTING, "token", peers))
               .file();
-      // Release 0.1.0 kept the deprecated name of an option.
-      String released = member.config().getData().get(PodConfig.FILE).replace("experimental-", "");
+      String released = member.config().getData().get(PodConfig.FILE);
       assertThat(file.lines()).as(member.name()).hasSameElementsAs(released.lines().toList());
     }
   }

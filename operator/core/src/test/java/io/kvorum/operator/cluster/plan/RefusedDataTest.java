@@ -43,8 +43,7 @@ class RefusedDataTest {
       strings = {
         REFUSED,
         "the end of a line that the kubelet has cut\",\"data-state\":\"refused\"}\nclosed",
-        "12:00\tfatal\tany words\t{\"error\": \"x\", \"data-state\": \"refused\"}",
-        FATAL + "data directory refused\",\"error\":\"do not mix the files of different members\"}"
+        "12:00\tfatal\tany words\t{\"error\": \"x\", \"data-state\": \"refused\"}"
       })
   void aMemberThatRefusesItsDataWaitsForAPerson(String log) {
     Scene scene = stopped(LONG_AGO, log);
@@ -92,25 +91,14 @@ class RefusedDataTest {
         .containsPattern("--fingerprint=\\w{8} delete-member c c-2");
   }
 
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        FATAL + "any words\",\"data-state\":\"damaged\"}",
-        FATAL + "data is damaged; replace this member\"}"
-      })
-  void aDamagedMemberIsReplacedAtOnce(String log) {
-    assertReleased(stopped("", log), false);
+  @Test
+  void aDamagedMemberIsReplacedAtOnce() {
+    assertReleased(stopped("", FATAL + "any words\",\"data-state\":\"damaged\"}"), false);
   }
 
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        FATAL + "any words\",\"data-state\":\"diverged\"}",
-        FATAL
-            + "data is damaged; replace this member: the others were restored to an earlier time\"}"
-      })
-  void writesThatTheOthersLackAreKept(String log) {
-    assertReleased(stopped("", log), true);
+  @Test
+  void writesThatTheOthersLackAreKept() {
+    assertReleased(stopped("", FATAL + "any words\",\"data-state\":\"diverged\"}"), true);
   }
 
   @Test

@@ -40,7 +40,7 @@ class RejectedSpecTest {
   void aRefusedVersionIsNotReadyAndFailsADeployment() {
     Scene running = Scene.of(3);
     assertThat(running.written().condition("Stalled")).isEmpty();
-    running.spec("version", "0.9.0");
+    running.spec("version", "0.10.0");
     assertThat(running.written().reason("Ready")).isEqualTo("SpecRejected");
     assertThat(running.written().reason("Stalled")).isEqualTo("UnsupportedVersionPath");
   }

@@ -6,11 +6,10 @@ import io.kvorum.operator.cluster.member.MemberPod;
 import io.kvorum.operator.crd.KvorumClusterStatus.Version;
 import io.kvorum.operator.shared.objects.Defaults;
 import io.kvorum.operator.shared.objects.Images;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Releases 0.1.0 to 0.3.0 all report 0.1.0, so the way to 0.4.0 and back skips minor versions. */
+/** A running cluster moves by one minor version at a time. */
 class ReleaseUpgradeTest {
   private static final Defaults DEFAULTS = new Defaults("kvorum", "");
 
@@ -24,23 +23,7 @@ class ReleaseUpgradeTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "0.1.0, 0.4.0",
-    "0.1.0-SNAPSHOT, 0.4.1",
-    "0.2.0, 0.4.0",
-    "0.4.0, 0.1.0",
-    "0.4.0, 0.1.0-SNAPSHOT",
-    "0.4.0, 0.3.0",
-    "0.5.0, 0.4.0",
-    "0.5.0, 0.6.0",
-    "0.6.0, 0.5.0",
-    "0.6.0, 0.7.0",
-    "0.7.0, 0.6.0",
-    "0.7.0, 0.8.0",
-    "0.8.0, 0.7.0",
-    "0.8.0, 0.9.0",
-    "0.9.0, 0.8.0"
-  })
+  @CsvSource({"0.8.0, 0.9.0", "0.9.0, 0.10.1", "0.9.0, 0.8.0"})
   void membersJobsAndAgentsGetTheNewImage(String from, String to) {
     Scene scene = scene(from, from, to);
     scene.template = "t2";
@@ -52,34 +35,8 @@ class ReleaseUpgradeTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "0.1.0, 0.5.0",
-    "0.5.0, 0.3.0",
-    "0.6.0, 0.4.0",
-    "0.4.0, 0.6.0",
-    "0.5.0, 0.7.0",
-    "0.7.0, 0.5.0",
-    "0.6.0, 0.8.0",
-    "0.8.0, 0.6.0",
-    "0.7.0, 0.9.0",
-    "0.9.0, 0.7.0",
-    "0.4.0, 0.0.1",
-    "1.1.0, 1.4.0"
-  })
+  @CsvSource({"0.8.0, 0.10.0", "0.10.0, 0.8.0", "0.8.0, 0.7.0", "1.1.0, 1.4.0"})
   void otherVersionsMoveOneMinorAtATime(String from, String to) {
     assertThat(scene(from, from, to).written().version().target()).isEqualTo(from);
-  }
-
-  @Test
-  void aNewBuildUnderTheOldTagIsNoRollback() {
-    Scene scene = scene("0.4.0", "0.1.0", "0.1.0");
-    scene.answer(0, answer -> answer.withVersion("0.4.0", 5));
-    assertThat(SpecCheck.check(scene.situation())).isEmpty();
-  }
-
-  @Test
-  void aClusterKeepsTheOldTagWhateverBuildItHolds() {
-    assertThat(SpecCheck.check(scene("0.5.0", "0.1.0", "0.1.0").situation())).isEmpty();
-    assertThat(SpecCheck.check(scene("0.5.0", "0.5.0", "0.1.0").situation())).isPresent();
   }
 }

@@ -5,10 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.crd.KvorumClusterStatus.Version;
-import io.kvorum.operator.shared.store.RepairReport;
-import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -56,13 +52,10 @@ class RollbackTest {
 
   @ParameterizedTest
   @CsvSource({
-    "0.4.0, 2, 0.1.0, 0.0.1",
-    "0.4.0, 4, 0.3.0, 0.2.0",
-    "0.4.2, 4, 0.3.0, 0.1.0",
-    "0.5.0, 2, 0.4.0, 0.3.0",
-    "0.5.0, 5, 0.4.0, 0.1.0",
-    "0.6.0, 2, 0.5.0, 0.4.0",
-    "0.6.1, 5, 0.5.0, 0.4.9"
+    "0.9.0, 2, 0.8.0, 0.7.0",
+    "0.9.0, 5, 0.8.0, 0.1.0",
+    "0.10.0, 2, 0.9.0, 0.8.0",
+    "0.10.1, 5, 0.9.0, 0.8.9"
   })
   void theVersionThatTheStatusNamesIsTheEarliestThatIsAccepted(
       String version, int level, String earliest, String before) {
@@ -75,7 +68,7 @@ class RollbackTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0.4.1, 5, 0.3.0, 0.4.0", "0.4.1, 5, 0.1.0, 0.4.0", "0.6.1, 6, 0.5.0, 0.6.0"})
+  @CsvSource({"0.10.1, 6, 0.9.0, 0.10.0"})
   void aLevelThatThePreviousVersionLacksAllowsOnlyEarlierPatches(
       String version, int level, String previous, String patch) {
     runs(version, level);
@@ -91,70 +84,77 @@ class RollbackTest {
   }
 
   @Test
+  void theOldestSupportedVersionHasNoWayBack() {
+    runs("0.8.0", 2);
+    assertThat(condition("RollbackPossible").reason()).isEqualTo("NoEarlierVersion");
+    assertThat(ask("0.7.0")).isEqualTo("0.8.0");
+  }
+
+  @Test
   void anUpgradeIsTakenBackHalfwayButNotBeyondItsStart() {
-    runs("0.4.0", 2);
-    ask("0.5.0");
-    report("0.5.0", 2, 2);
-    assertThat(condition("RollbackPossible").message()).contains("can return to version 0.4.0");
-    assertThat(ask("0.3.0")).isEqualTo("0.5.0");
-    assertThat(ask("0.4.0")).isEqualTo("0.4.0");
+    runs("0.8.0", 2);
+    ask("0.9.0");
+    report("0.9.0", 2, 2);
+    assertThat(condition("RollbackPossible").message()).contains("can return to version 0.8.0");
+    assertThat(ask("0.7.0")).isEqualTo("0.9.0");
+    assertThat(ask("0.8.0")).isEqualTo("0.8.0");
   }
 
   @Test
   void aLevelCountsBeforeTheUpgradeIsSeenToEnd() {
-    runs("0.5.0", 2);
-    ask("0.6.0");
-    report("0.6.0", 6, 0, 1);
+    runs("0.9.0", 2);
+    ask("0.10.0");
+    report("0.10.0", 6, 0, 1);
     stop(2);
-    assertThat(reconcile().version().cluster()).isEqualTo("0.5.0");
-    assertThat(ask("0.5.0")).isEqualTo("0.6.0");
+    assertThat(reconcile().version().cluster()).isEqualTo("0.9.0");
+    assertThat(ask("0.9.0")).isEqualTo("0.10.0");
   }
 
   @Test
   void aRollbackTurnsAroundWhenTheLevelRisesUnderIt() {
-    runs("0.6.0", 2);
-    assertThat(ask("0.5.0")).isEqualTo("0.5.0");
+    runs("0.10.0", 2);
+    assertThat(ask("0.9.0")).isEqualTo("0.9.0");
     stop(2);
-    report("0.6.0", 6, 0, 1);
-    assertThat(reconcile().version().target()).isEqualTo("0.6.0");
-    assertThat(reconcile().version().target()).as("and it stays").isEqualTo("0.6.0");
+    report("0.10.0", 6, 0, 1);
+    assertThat(reconcile().version().target()).isEqualTo("0.10.0");
+    assertThat(reconcile().version().target()).as("and it stays").isEqualTo("0.10.0");
   }
 
   @Test
   void theNextUpgradeWaitsForTheEndOfARollback() {
-    runs("0.5.0", 2);
-    ask("0.4.0");
-    report("0.4.0", 2, 2);
-    assertThat(ask("0.6.0")).isEqualTo("0.4.0");
-    assertThat(ask("0.5.0")).isEqualTo("0.5.0");
+    runs("0.9.0", 2);
+    ask("0.8.0");
+    report("0.8.0", 2, 2);
+    assertThat(ask("0.10.0")).isEqualTo("0.8.0");
+    assertThat(ask("0.9.0")).isEqualTo("0.9.0");
   }
 
   @ParameterizedTest
-  @CsvSource({"2, 0.5.0", "6, 0.6.0"})
+  @CsvSource({"2, 0.9.0", "6, 0.10.0"})
   void theLevelIsRememberedWhileAllMembersAreDown(int level, String target) {
-    runs("0.6.0", level);
+    runs("0.10.0", level);
     stop(0, 1, 2);
     reconcile();
-    assertThat(ask("0.5.0")).isEqualTo(target);
+    assertThat(ask("0.9.0")).isEqualTo(target);
   }
 
   @Test
   void aLaggingSurvivorDoesNotLowerTheLevel() {
-    runs("0.6.0", 6);
+    runs("0.10.0", 6);
     stop(0, 1);
-    report("0.6.0", 2, 2);
-    assertThat(ask("0.5.0")).isEqualTo("0.6.0");
+    report("0.10.0", 2, 2);
+    assertThat(ask("0.9.0")).isEqualTo("0.10.0");
   }
 
   @Test
   void aRestoreLowersTheLevel() {
-    runs("0.6.0", 6);
-    report("0.6.0", 2, 0, 1, 2);
-    assertThat(ask("0.5.0")).isEqualTo("0.5.0");
+    runs("0.10.0", 6);
+    report("0.10.0", 2, 0, 1, 2);
+    assertThat(ask("0.9.0")).isEqualTo("0.9.0");
   }
 
   @ParameterizedTest
-  @CsvSource({"0.1.0, 4, 0.4.0", "0.6.0, 6, 0.7.0"})
+  @CsvSource({"0.8.0, 4, 0.9.0", "0.10.0, 6, 0.11.0"})
   void aClusterReturnsToAVersionThatHasRunItAtItsLevel(String old, int level, String next) {
     runs(old, level);
     runs(next, level);
@@ -162,34 +162,12 @@ class RollbackTest {
   }
 
   @Test
-  void aVersionThatIgnoresTheOptionIsNotAskedForALevel() {
-    runs("0.5.0", 5);
-    scene.spec("config", Map.of("feature-level", "5"));
-    assertThat(condition("SpecAccepted").reason()).isEqualTo("Accepted");
-    ask("0.4.0");
-    assertThat(condition("SpecAccepted").message()).contains("config.feature-level");
-  }
-
-  @Test
   void aRollbackWaitsUntilTheLevelIsKnown() {
-    scene.version = new Version("0.5.0", "0.5.0");
-    report("0.5.0", 0, 0, 1, 2);
-    assertThat(ask("0.4.0")).isEqualTo("0.5.0");
+    scene.version = new Version("0.9.0", "0.9.0");
+    report("0.9.0", 0, 0, 1, 2);
+    assertThat(ask("0.8.0")).isEqualTo("0.9.0");
     assertThat(condition("RollbackPossible").status()).isEqualTo(Condition.Status.UNKNOWN);
-    report("0.5.0", 2, 0, 1, 2);
-    assertThat(reconcile().version().target()).isEqualTo("0.4.0");
-  }
-
-  @Test
-  void aRollbackToAVersionWithoutRepairsWaitsForThem() {
-    runs("0.5.0", 2);
-    RepairReport damaged =
-        new RepairReport(Optional.of(new RepairReport.Damage("wal", "")), List.of(), 1);
-    scene.answer(1, answer -> answer.withRepairs(damaged));
-    assertThat(ask("0.4.0")).isEqualTo("0.5.0");
-    assertThat(condition("RollbackPossible").reason()).isEqualTo("RepairUnfinished");
-    assertThat(condition("SpecAccepted").message()).contains("until c-1 has repaired");
-    scene.answer(1, answer -> answer.withRepairs(RepairReport.NONE));
-    assertThat(reconcile().version().target()).isEqualTo("0.4.0");
+    report("0.9.0", 2, 0, 1, 2);
+    assertThat(reconcile().version().target()).isEqualTo("0.8.0");
   }
 }

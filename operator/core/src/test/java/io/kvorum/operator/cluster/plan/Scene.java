@@ -89,7 +89,7 @@ public final class Scene {
   final KvorumCluster cluster = new KvorumCluster();
   public Map<String, Object> status = new HashMap<>();
   String template = "t1";
-  KvorumClusterStatus.Version version = new KvorumClusterStatus.Version("0.1.0", "0.1.0");
+  KvorumClusterStatus.Version version = new KvorumClusterStatus.Version("0.8.0", "0.8.0");
   String config = "c1";
   boolean templateByUser = true;
   public boolean lease = true;
@@ -132,11 +132,11 @@ public final class Scene {
     long id = 0x100 + ordinal;
     String node = "n" + ordinal;
     nodes.put(node, new NodeState(node, "z" + ordinal, true, true, false, false));
-    one.pod = new PodState(one.name, "uid-" + ordinal, NOW.minusSeconds(3600), template, "0.1.0", true, true, false, node, "", 0, !learner);
+    one.pod = new PodState(one.name, "uid-" + ordinal, NOW.minusSeconds(3600), template, "0.8.0", true, true, false, node, "", 0, !learner);
     one.claim = new ClaimState(one.name, one.name, "cu-" + ordinal, true, false, false, 1L << 30, 1L << 30, false, false);
     one.answer = new MemberAnswer(
-        one.name, NOW, CLUSTER, id, 0x100, 7, 7, 5000, 5000, 4000, 1000, 900, learner, true, "0.1.0", "3.6.0", config, Set.of(), List.of())
-        .withVersion("0.1.0", 2);
+        one.name, NOW, CLUSTER, id, 0x100, 7, 7, 5000, 5000, 4000, 1000, 900, learner, true, "0.8.0", "3.6.0", config, Set.of(), List.of())
+        .withVersion("0.8.0", 2);
     one.listed = new ListedMember(id, one.name, List.of(url(one.name)), List.of(), learner);
     one.status = status(Api.id(id), learner ? Role.LEARNER : Role.VOTER, learner ? Phase.CATCHING_UP : Phase.VOTING, "", 0);
     members.put(one.name, one);
@@ -149,7 +149,7 @@ public final class Scene {
 
   static KvorumMemberStatus status(String id, Role role, Phase phase, String unhealthySince, int caughtUp) {
     return KvorumMemberStatusBuilder.builder()
-        .memberID(id).role(role).phase(phase).version("0.1.0").lastTransition(Api.time(NOW)).unhealthySince(unhealthySince).caughtUp(caughtUp).build();
+        .memberID(id).role(role).phase(phase).version("0.8.0").lastTransition(Api.time(NOW)).unhealthySince(unhealthySince).caughtUp(caughtUp).build();
   }
 
   public One member(int ordinal) {

@@ -302,8 +302,6 @@ class StandbyTest {
         in(State.PROMOTED), new Details(true, false, true, 1_000_000_000, Optional.of(Scene.NOW)));
     assertThat(operation().message())
         .contains("skipped 1000000000", "after " + Api.time(Scene.NOW) + " may be lost");
-    reports(in(State.PROMOTED));
-    assertThat(operation().message()).contains("after that revision may be lost");
   }
 
   @Test

@@ -19,8 +19,8 @@ class StatusAndVersionTest {
 
   @ParameterizedTest
   @CsvSource({
-    "'', 0.4.0, true", "0.1.0, 0.1.3, true", "0.1.3, 0.1.0, true", "0.1.0, 0.2.0, true", "0.1.0-SNAPSHOT, 0.2.1, true", "0.1.0, 0.3.0, false",
-    "0.2.0, 0.1.9, true", "0.6.0, 0.4.0, false", "0.9.0, 1.0.0, false", "1.0.0, 0.9.0, false", "0.1.0, latest, false"
+    "'', 0.11.0, true", "0.8.0, 0.8.3, true", "0.8.3, 0.8.0, true", "0.8.0, 0.9.0, true", "0.8.0-SNAPSHOT, 0.9.1, true", "0.8.0, 0.10.0, false",
+    "0.9.0, 0.8.9, true", "0.13.0, 0.11.0, false", "0.9.0, 1.0.0, false", "1.0.0, 0.9.0, false", "0.8.0, latest, false"
   })
   void theNumbersAllowOneMinorVersionInEitherDirection(String agreed, String wanted, boolean accepted) {
     assertThat(VersionPath.refusal(agreed, wanted).isEmpty()).isEqualTo(accepted);
@@ -28,20 +28,20 @@ class StatusAndVersionTest {
 
   @Test
   void theOldVersionMayBeSetBackWhileNotAllRunTheNewOne() {
-    Scene scene = Scene.of(3).spec("version", "0.1.0");
-    scene.member(1).answer = version(scene.member(1), "0.2.0");
-    assertThat(scene.written().version().cluster()).isEqualTo("0.1.0");
+    Scene scene = Scene.of(3).spec("version", "0.8.0");
+    scene.member(1).answer = version(scene.member(1), "0.9.0");
+    assertThat(scene.written().version().cluster()).isEqualTo("0.8.0");
     assertThat(scene.written().condition("SpecAccepted").orElseThrow().status()).isEqualTo(Condition.Status.TRUE);
   }
 
   @Test
   void nobodyIsToldReadyWhileANewVersionIsNotedAndNoMemberKnowsIt() {
-    Scene scene = Scene.of(3).spec("version", "0.1.0");
+    Scene scene = Scene.of(3).spec("version", "0.8.0");
     scene.cluster.setStatus(scene.written());
     assertThat(scene.written().condition("Ready").orElseThrow().reason()).isEqualTo("AllHealthy");
-    scene.spec("version", "0.1.1");
+    scene.spec("version", "0.8.1");
     assertThat(scene.written().condition("Ready").orElseThrow().reason()).isEqualTo("Updating");
-    scene.spec("version", "0.9.0");
+    scene.spec("version", "0.19.0");
     assertThat(scene.written().condition("Ready").orElseThrow().reason()).as("one that is refused is not in force").isEqualTo("SpecRejected");
   }
 

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class StatusFieldsTest {
   private static final StatusAuthor AUTHOR = new StatusAuthor("pod_1", "system", false);
-  private final Scene scene = Scene.of(1).answer(0, answer -> answer.withVersion("0.5.0", 5));
+  private final Scene scene = Scene.of(1).answer(0, answer -> answer.withVersion("0.8.0", 5));
 
   private KvorumClusterStatus written() {
     return AUTHOR.sign(scene.written(), scene.cluster, Scene.NOW);

@@ -67,7 +67,7 @@ class AgentDnsTest {
     Pod request =
         InjectedPod.request(
             DNS, "dnsPolicy: None, dnsConfig: {nameservers: [10.0.0.3], searches: [a]}, " + PLAIN);
-    InjectedPod injected = InjectedPod.of(request, "0.4.0", ClusterDns.UNKNOWN);
+    InjectedPod injected = InjectedPod.of(request, "0.9.0", ClusterDns.UNKNOWN);
 
     assertThat(injected.agent().getArgs()).contains("--dns-forward=10.0.0.3");
     assertThat(injected.pod().getSpec().getDnsConfig())
@@ -106,7 +106,7 @@ class AgentDnsTest {
         "injection.dns.searches");
     assertIgnored(withSearches(29, ""), InjectedPod.DNS, "more than 32 search domains");
     assertIgnored(withSearches(10, "a".repeat(200)), InjectedPod.DNS, "2048 characters");
-    assertThat(InjectedPod.of(withSearches(28, ""), "0.4.0", InjectedPod.DNS).warnings()).isEmpty();
+    assertThat(InjectedPod.of(withSearches(28, ""), "0.9.0", InjectedPod.DNS).warnings()).isEmpty();
   }
 
   private static Pod withSearches(int count, String suffix) {
@@ -115,7 +115,7 @@ class AgentDnsTest {
   }
 
   private static void assertIgnored(Pod request, ClusterDns cluster, String reason) {
-    InjectedPod injected = InjectedPod.of(request, "0.4.0", cluster);
+    InjectedPod injected = InjectedPod.of(request, "0.9.0", cluster);
     PodSpec spec = injected.pod().getSpec();
 
     assertThat(spec.getDnsPolicy()).isEqualTo(request.getSpec().getDnsPolicy());
@@ -154,17 +154,17 @@ class AgentDnsTest {
   @Test
   void aContainerThatALaterWebhookPutsBeforeTheAgentStillHasDns() {
     Pod pod = InjectedPod.of(DNS, "initContainers: [{name: own}], " + PLAIN).pod();
-    assertThat(InjectedPod.decide(pod, "0.4.0", InjectedPod.DNS)).isEqualTo(new Outcome.Present());
+    assertThat(InjectedPod.decide(pod, "0.9.0", InjectedPod.DNS)).isEqualTo(new Outcome.Present());
     pod.getSpec().getInitContainers().addFirst(new ContainerBuilder().withName("mesh").build());
 
-    InjectedPod repaired = InjectedPod.of(pod, "0.4.0", ClusterDns.UNKNOWN);
+    InjectedPod repaired = InjectedPod.of(pod, "0.9.0", ClusterDns.UNKNOWN);
 
     assertThat(nameservers(repaired)).containsExactly("127.0.0.1", "10.96.0.10");
     assertThat(Injection.warnings(repaired.pod()))
         .singleElement()
         .asString()
         .startsWith("the container mesh starts before the agent");
-    assertThat(InjectedPod.decide(repaired.pod(), "0.4.0", InjectedPod.DNS))
+    assertThat(InjectedPod.decide(repaired.pod(), "0.9.0", InjectedPod.DNS))
         .isEqualTo(new Outcome.Present());
   }
 
@@ -221,7 +221,7 @@ class AgentDnsTest {
                 + " '80'}]}, "
                 + PLAIN);
 
-    assertThat(Pods.reasons(InjectedPod.decide(request, "0.4.0", InjectedPod.DNS)))
+    assertThat(Pods.reasons(InjectedPod.decide(request, "0.9.0", InjectedPod.DNS)))
         .singleElement()
         .asString()
         .startsWith(reason);
@@ -234,8 +234,8 @@ class AgentDnsTest {
       textBlock =
           """
           kvorum.io/dns: 'true'                          | /livez
-          kvorum.io/dns: 'true', kvorum.io/prefixes: a/  | /readyz
-          kvorum.io/dns-port: '5353'                     | /readyz
+          kvorum.io/dns: 'true', kvorum.io/prefixes: a/  | /readyz?once
+          kvorum.io/dns-port: '5353'                     | /readyz?once
           """)
   void aPodThatOnlyResolvesNamesStaysReadyDuringAnOutage(String annotations, String path) {
     InjectedPod injected = InjectedPod.of(annotations, PLAIN);

@@ -90,14 +90,14 @@ class AnnotationSpellingTest {
     InjectedPod injected = InjectedPod.of(annotations, SPEC);
     assertThat(injected.arguments("--stale-reads")).hasSize(1);
     var hook = injected.pod().getSpec().getContainers().getFirst().getLifecycle().getPreStop();
-    assertThat(hook.getSleep().getSeconds()).isEqualTo(10);
+    assertThat(hook.getHttpGet().getPath()).startsWith("/drain?seconds=10&");
   }
 
   @Test
   void anAnnotationThatIsWrittenAsALabelGetsAWarning() {
     Pod pod = InjectedPod.request("", SPEC);
     pod.getMetadata().getLabels().put("kvorum.io/register", "web");
-    assertThat(InjectedPod.of(pod, "0.6.0", InjectedPod.DNS).warnings())
+    assertThat(InjectedPod.of(pod, "0.9.0", InjectedPod.DNS).warnings())
         .containsExactly("the label kvorum.io/register is ignored; make it an annotation");
   }
 

@@ -30,7 +30,7 @@ record InjectedPod(Pod pod, List<String> warnings) {
   }
 
   static InjectedPod of(String annotations, String spec) {
-    return of(request(annotations, spec), "0.4.0", DNS);
+    return of(request(annotations, spec), "0.9.0", DNS);
   }
 
   static InjectedPod of(Pod request, String version, ClusterDns dns) {

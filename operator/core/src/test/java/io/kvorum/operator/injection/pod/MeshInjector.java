@@ -170,7 +170,7 @@ public record MeshInjector(Mesh mesh, boolean cni, boolean nativeSidecar) {
       return proxyRuns && probe.getHttpGet().getPath().startsWith("/app-health/");
     }
     // Linkerd's proxy admits the probes of the pod's spec. Istio's refuses all plain text.
-    return List.of("/livez", "/readyz").contains(probe.getHttpGet().getPath())
+    return probe.getHttpGet().getPath().matches("/(livez|readyz)([?].*)?")
         && (!redirected || excluded(pod).contains(port) || (proxyRuns && mesh == Mesh.LINKERD));
   }
 

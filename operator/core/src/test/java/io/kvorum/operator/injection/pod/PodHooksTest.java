@@ -2,14 +2,8 @@ package io.kvorum.operator.injection.pod;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.ContainerBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
-import io.fabric8.kubernetes.client.utils.Serialization;
-import io.kvorum.operator.cluster.desired.Examples;
-import io.kvorum.operator.cluster.desired.Golden;
-import io.kvorum.operator.crd.KvorumCluster;
-import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.injection.repair.AgentState;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -35,11 +29,8 @@ class PodHooksTest {
       delimiter = '|',
       textBlock =
           """
-          0.5.0  | prefixes: a/               | /readyz                 | /readyz
-          0.6.0  | register: web              | /livez?registered       | /livez?registered
-          0.6.9  | register: web, prefixes: a | /readyz?registered      | /readyz?registered
-          0.7.0  | prefixes: a/               | /readyz?once            | /readyz
-          0.7.0  | register: web              | /livez?registered       | /livez?registered
+          0.8.0  | prefixes: a/               | /readyz?once            | /readyz
+          0.8.0  | register: web              | /livez?registered       | /livez?registered
           0.10.0 | register: web, prefixes: a | /readyz?registered&once | /readyz?registered
           """)
   void onlyTheFirstSuccessOfTheProbeCountsUnlessThePodAsksForMore(
@@ -57,33 +48,12 @@ class PodHooksTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "0.6.0, MemoryQuotaExceeded, /livez, 60",
-    "0.6.0, MemberUnhealthy, /livez?registered,",
-    "0.7.0, MemoryQuotaExceeded, /livez?registered,"
-  })
-  void anAgentThatWouldWaitForAFullStoreForGoodGetsADelayInstead(
-      String version, String reason, String path, Integer delay) {
-    KvorumCluster cluster = Examples.cluster("");
-    cluster.setStatus(
-        Serialization.unmarshal(
-            "version: {target: %s}\nconditions: [{type: Degraded, status: 'True', reason: %s}]\n"
-                .formatted(version, reason),
-            KvorumClusterStatus.class));
-    Pod pod = InjectedPod.request("kvorum.io/register: web", WEB);
-    InjectedPod injected = new InjectedPod(Pods.patched(pod, Pods.decide(pod, cluster)), List.of());
-
-    assertThat(readiness(injected)).isEqualTo(path);
-    assertThat(injected.agent().getReadinessProbe().getInitialDelaySeconds()).isEqualTo(delay);
-  }
-
-  @ParameterizedTest
   @CsvSource({"true, 127.0.0.1", "false,"})
   void onlyTheHooksOfAPodInTheHostsNetworkNameTheirHost(boolean hostNetwork, String host) {
     String spec = "hostNetwork: " + hostNetwork + ", securityContext: {runAsUser: 7}, " + WEB;
     InjectedPod injected =
         InjectedPod.of(
-            InjectedPod.request("kvorum.io/register: web", spec), "0.6.0", InjectedPod.DNS);
+            InjectedPod.request("kvorum.io/register: web", spec), "0.9.0", InjectedPod.DNS);
 
     assertThat(List.of(injected.agent(), injected.pod().getSpec().getContainers().getFirst()))
         .map(container -> container.getLifecycle().getPreStop().getHttpGet().getHost())
@@ -91,27 +61,23 @@ class PodHooksTest {
   }
 
   @Test
-  void anOlderAgentKeepsItsProbeAndItsHooks() {
-    InjectedPod old = inject("0.5.0", "");
-    Container web = old.pod().getSpec().getContainers().getFirst();
-    assertThat(readiness(old)).isEqualTo("/readyz");
-    assertThat(web.getLifecycle().getPreStop().getSleep().getSeconds()).isEqualTo(5);
-    assertThat(old.agent().getEnv()).noneMatch(one -> one.getName().contains("AGENT_POD_"));
-    Golden.matches("agent-exec-hook", old.agent().getLifecycle());
+  void noPodGetsAnAgentThatIsTooOld() {
+    Outcome outcome = InjectedPod.decide(InjectedPod.request("", WEB), "0.7.0", InjectedPod.DNS);
+    assertThat(Pods.reasons(outcome))
+        .asString()
+        .contains("version 0.7.0 is too old", "upgrade KvorumCluster");
   }
 
   @Test
   void eachPodHasItsOwnPasswordAndTheRepairIgnoresTheHooks() {
-    InjectedPod now = inject("0.6.0", "");
-    assertThat(now.agent().getLifecycle()).isNotEqualTo(inject("0.6.0", "").agent().getLifecycle());
-    InjectedPod old = inject("0.5.0", "");
-    old.agent().setImage(now.agent().getImage());
-    assertThat(AgentState.sameAgent(old.pod(), now.pod())).isTrue();
+    InjectedPod now = inject("0.9.0", "");
+    assertThat(now.agent().getLifecycle()).isNotEqualTo(inject("0.9.0", "").agent().getLifecycle());
+    assertThat(AgentState.sameAgent(inject("0.9.0", "").pod(), now.pod())).isTrue();
   }
 
   @Test
   void theHooksBypassLinkerd() {
-    Pod pod = inject("0.6.0", "").pod();
+    Pod pod = inject("0.9.0", "").pod();
     pod.getSpec()
         .getInitContainers()
         .addFirst(new ContainerBuilder().withName("linkerd-proxy").build());
@@ -129,6 +95,6 @@ class PodHooksTest {
   }
 
   private static Pod reinvoked(Pod pod) {
-    return Pods.patched(pod, InjectedPod.decide(pod, "0.6.0", InjectedPod.DNS));
+    return Pods.patched(pod, InjectedPod.decide(pod, "0.9.0", InjectedPod.DNS));
   }
 }

@@ -153,7 +153,7 @@ class RegistrationArgumentsTest {
         InjectedPod.decide(
             InjectedPod.request(
                 REGISTER + ", kvorum.io/register-readiness: '" + url + "'", web("")),
-            "0.4.0",
+            "0.9.0",
             InjectedPod.DNS);
 
     assertThat(Pods.reasons(outcome))

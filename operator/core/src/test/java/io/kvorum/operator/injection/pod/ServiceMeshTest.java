@@ -45,7 +45,7 @@ class ServiceMeshTest {
   }
 
   private static Pod callKvorum(Pod pod) {
-    Outcome outcome = InjectedPod.decide(pod, "0.4.0", InjectedPod.DNS);
+    Outcome outcome = InjectedPod.decide(pod, "0.9.0", InjectedPod.DNS);
     assertThat(outcome).isNotInstanceOf(Outcome.Refused.class);
     return outcome instanceof Outcome.Patched ? Pods.patched(pod, outcome) : pod;
   }

@@ -48,7 +48,6 @@ public final class CertificateKeeper {
   private final StandbyCredentials standby;
   private final InstantSource clock;
   private final Map<Plane, PlaneCertificates> planes = new EnumMap<>(Plane.class);
-  private Map<Plane, String> directMounts = Map.of();
   private TrustProgress progress = TrustProgress.NONE;
 
   public CertificateKeeper(
@@ -64,14 +63,7 @@ public final class CertificateKeeper {
 
   /** Reads the secrets of the cluster, those of its own and those that it names. */
   public void read(KvorumCluster cluster) {
-    read(cluster, Map.of());
-  }
-
-  /** Also reads the user's Secrets that pods of an operator before 0.4.0 mount. */
-  public void read(KvorumCluster cluster, Map<Plane, String> directMounts) {
-    this.directMounts = directMounts;
     Set<String> names = named(cluster);
-    names.addAll(directMounts.values());
     StandbySource.files(cluster.getSpec()).forEach(file -> names.add(file.secret()));
     secrets.read(cluster, names);
   }
@@ -131,11 +123,9 @@ public final class CertificateKeeper {
     progress = TrustProgress.NONE;
     for (Plane plane : MemberPod.planes(cluster.getSpec().tls())) {
       LoadedCertificates loaded = LoadedCertificates.of(plane, running, store.answers());
-      Optional<Secret> direct = Optional.ofNullable(directMounts.get(plane)).flatMap(secrets::find);
       RefusedException.tolerate(() ->
           progress =
-              progress.and(
-                  planes.get(plane).apply(cluster, members, loaded, direct, clock.instant())));
+              progress.and(planes.get(plane).apply(cluster, members, loaded, clock.instant())));
     }
     root.restoreProven(cluster);
   }
@@ -259,16 +249,8 @@ public final class CertificateKeeper {
         .orElseGet(() -> secrets.value(operatorSecret(cluster), Secrets.AUTHORITY));
   }
 
-  /** An operator before 0.4.0 made no copy of the user's Secret. */
-  private String operatorSecret(KvorumCluster cluster) {
-    TlsSpec.Plane client = cluster.getSpec().tls().client();
-    String own = Names.operatorCertificate(cluster.getMetadata().getName());
-    if (secrets.find(own).isPresent()
-        && (directMounts.isEmpty() || planes.get(Plane.CLIENT).state(cluster).isPresent())) {
-      return own;
-    }
-    return directMounts.getOrDefault(
-        Plane.CLIENT, client.mode() == TlsSpec.Mode.SECRET ? client.secretRef() : own);
+  private static String operatorSecret(KvorumCluster cluster) {
+    return Names.operatorCertificate(cluster.getMetadata().getName());
   }
 
   /**

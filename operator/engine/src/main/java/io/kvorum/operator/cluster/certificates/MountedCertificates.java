@@ -19,33 +19,17 @@ final class MountedCertificates {
   private final ClusterSecrets secrets;
   private final KvorumCluster cluster;
   private final List<CertificateHolder> holders;
-  private final Optional<Secret> direct;
   private final Map<CertificateHolder, Secret> mounted = new LinkedHashMap<>();
   private final Instant now;
 
-  /**
-   * @param direct the user's Secret, if a pod that an operator before 0.4.0 created mounts it
-   * @param maintained whether the plane has a {@link TrustState}; until then, the holders' own
-   *     Secrets can be left over from an earlier mode
-   */
   MountedCertificates(
-      ClusterSecrets secrets,
-      KvorumCluster cluster,
-      List<CertificateHolder> holders,
-      Optional<Secret> direct,
-      boolean maintained,
-      Instant now) {
+      ClusterSecrets secrets, KvorumCluster cluster, List<CertificateHolder> holders, Instant now) {
     this.secrets = secrets;
     this.cluster = cluster;
     this.holders = holders;
-    this.direct = direct;
     this.now = now;
     for (CertificateHolder holder : holders) {
-      secrets
-          .find(holder.secret())
-          .filter(_ -> maintained || direct.isEmpty())
-          .or(() -> direct)
-          .ifPresent(secret -> mounted.put(holder, secret));
+      secrets.find(holder.secret()).ifPresent(secret -> mounted.put(holder, secret));
     }
   }
 
@@ -56,10 +40,6 @@ final class MountedCertificates {
   /** Returns empty texts if the holder has no Secret. */
   KeyPairPem pair(CertificateHolder holder) {
     return mounted.containsKey(holder) ? Secrets.pair(mounted.get(holder)) : new KeyPairPem("", "");
-  }
-
-  boolean mountsDirectly(String secret) {
-    return direct.filter(one -> one.getMetadata().getName().equals(secret)).isPresent();
   }
 
   /** Derives the state from the files. Only a CA that is in use counts as distributed. */
@@ -73,7 +53,7 @@ final class MountedCertificates {
         TrustState.Timer.STOPPED,
         TrustState.Timer.STOPPED,
         "",
-        direct.isEmpty() && mounted.values().stream().anyMatch(Secrets::ordered),
+        mounted.values().stream().anyMatch(Secrets::ordered),
         true);
   }
 

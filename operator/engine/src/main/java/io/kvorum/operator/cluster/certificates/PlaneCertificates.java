@@ -1,7 +1,6 @@
 package io.kvorum.operator.cluster.certificates;
 
 import io.fabric8.kubernetes.api.model.ConfigMap;
-import io.fabric8.kubernetes.api.model.Secret;
 import io.kvorum.client.x509.CertificateChains.Purpose;
 import io.kvorum.operator.cluster.member.MemberPod;
 import io.kvorum.operator.cluster.observe.TrustProgress;
@@ -47,18 +46,13 @@ final class PlaneCertificates {
     this.orders = new CertManagerOrders(secrets);
   }
 
-  /** Runs one reconcile. {@code direct} is the user's Secret, if a pod mounts it directly. */
+  /** Runs one reconcile. */
   TrustProgress apply(
-      KvorumCluster cluster,
-      List<KvorumMember> members,
-      LoadedCertificates loaded,
-      Optional<Secret> direct,
-      Instant now) {
+      KvorumCluster cluster, List<KvorumMember> members, LoadedCertificates loaded, Instant now) {
     TlsSpec.Plane tls = tls(cluster);
     List<CertificateHolder> holders = holders(cluster, members);
     Optional<TrustState> stored = state(cluster);
-    MountedCertificates mounted =
-        new MountedCertificates(secrets, cluster, holders, direct, stored.isPresent(), now);
+    MountedCertificates mounted = new MountedCertificates(secrets, cluster, holders, now);
     TrustState before = stored.orElseGet(mounted::initialState);
     var parties =
         new TrustChange.Parties(mounted, loaded, new ServedClients(secrets.store(), cluster));

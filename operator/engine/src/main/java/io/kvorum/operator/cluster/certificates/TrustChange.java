@@ -117,10 +117,8 @@ final class TrustChange {
     Bundle offered = source.cas();
     Bundle wanted = offered.plus(casOfUnknownClients());
     trusted = trusted.plus(wanted);
-    // Waiting protects nobody if no certificate works, or if the kubelet delivers the source
-    // itself.
-    if (!distributed.containsAll(wanted)
-        && (!mounted.workWith(distributed) || mounted.mountsDirectly(tls.secretRef()))) {
+    // Waiting protects nobody if no certificate works.
+    if (!distributed.containsAll(wanted) && !mounted.workWith(distributed)) {
       distributed = distributed.plus(wanted);
     }
     boolean rotating = source.authority().filter(ca -> ca.phase() != Phase.STABLE).isPresent();

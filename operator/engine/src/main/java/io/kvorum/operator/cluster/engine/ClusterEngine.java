@@ -7,6 +7,7 @@ import io.kvorum.operator.cluster.observe.Observation;
 import io.kvorum.operator.cluster.observe.Successor;
 import io.kvorum.operator.cluster.plan.Draft;
 import io.kvorum.operator.cluster.plan.MoveState;
+import io.kvorum.operator.cluster.plan.OldVersion;
 import io.kvorum.operator.cluster.plan.Plan;
 import io.kvorum.operator.cluster.plan.Plan.Reason;
 import io.kvorum.operator.cluster.plan.RevisionTrials;
@@ -158,11 +159,8 @@ public final class ClusterEngine {
       return leaveAlone(around, unsupported.get());
     }
     StoreState answers = store.observe(runtime.endpoints());
-    Observation before = withTrial(observe(around, answers));
-    runtime.applyBase(before);
-    Observation seen = before.withCertificates(runtime.certificates());
-    progress.reached("base-applied");
-    rootPassword.follow(seen);
+    Observation found = observe(around, answers);
+    Observation seen = OldVersion.isInUse(new Situation(found)) ? found : withBaseApplied(found);
     Plan plan = planWithDryRuns(seen);
     CurrentAction recorded = seen.cluster().known().currentAction();
     KvorumCluster written = write(seen, plan);
@@ -195,6 +193,16 @@ public final class ClusterEngine {
       progress.reached("outcome-written");
     }
     return new Outcome(plan, failure.equals(CurrentAction.RUNNING) ? "" : failure, written.getStatus(), waiting);
+  }
+
+  /** Maintains what needs no plan, such as the members' configuration files and certificates. */
+  private Observation withBaseApplied(Observation found) {
+    Observation before = withTrial(found);
+    runtime.applyBase(before);
+    Observation seen = before.withCertificates(runtime.certificates());
+    progress.reached("base-applied");
+    rootPassword.follow(seen);
+    return seen;
   }
 
   /** Plans again whenever the plan would stop a member whose successor is rejected. No successor is tried twice, which bounds the rounds. */

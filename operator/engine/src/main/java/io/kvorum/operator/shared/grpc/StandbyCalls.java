@@ -32,7 +32,7 @@ final class StandbyCalls implements AutoCloseable {
     this.store = store;
   }
 
-  /** Converts a member's report. An older member sends none, which reads as the state None. */
+  /** Converts a member's report. */
   static StandbyReport report(io.kvorum.protocol.v1.StandbyStatus report) {
     StandbyReport.Details details =
         new StandbyReport.Details(

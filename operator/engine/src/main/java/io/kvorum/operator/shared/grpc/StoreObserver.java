@@ -145,8 +145,7 @@ final class StoreObserver {
     Instant asked = clock.instant();
     DescribeResponse described = store.call(endpoint, AdminGrpc::newBlockingStub, stub -> stub.describe(DescribeRequest.getDefaultInstance()));
     Instant answered = clock.instant();
-    // Older members report a full volume only in Status.
-    StatusResponse status = first.orElseGet(() -> described.getSizes().hasSpaceExhausted() ? statusIn(described) : status(endpoint));
+    StatusResponse status = first.orElseGet(() -> statusIn(described));
     MemberAnswer answer =
         new MemberAnswer(
             endpoint.member(),
@@ -169,7 +168,7 @@ final class StoreObserver {
             described.getCertificatesList().stream().map(one -> one.getRole() + ":" + one.getSha256()).collect(Collectors.toSet()),
             List.copyOf(status.getErrorsList()),
             reading(described.getClockMillis(), asked, answered),
-            CapacityReader.of(described, status.getErrorsList()),
+            CapacityReader.of(described),
             RepairReader.of(described.getRepairs()),
             described.getFeatureLevel(),
             described.hasHandover() ? Optional.of(explain(endpoint.member(), described.getHandover())) : Optional.empty());

@@ -61,7 +61,7 @@ class RootPasswordTest {
             "apiVersion: kvorum.io/v1alpha1\n"
                 + "kind: KvorumCluster\n"
                 + "metadata: {name: c}\n"
-                + "spec: {version: 0.1.0, storage: {size: 1Gi}, auth: {enabled: true}}\n"
+                + "spec: {version: 0.8.0, storage: {size: 1Gi}, auth: {enabled: true}}\n"
                 + "status: {memory: {rootSecret: '"
                 + remembered
                 + "'}}\n",
@@ -83,7 +83,7 @@ class RootPasswordTest {
             1,
             false,
             true,
-            "0.1.0",
+            "0.8.0",
             "3.6.0",
             "",
             Set.of(),

@@ -49,7 +49,7 @@ final class UserWorld {
   void cluster(String spec) {
     cluster =
         YAML.unmarshal(
-            "metadata: {name: kv, namespace: db}\nspec: {version: 0.1.0, storage: {size: 1Gi}, %s}"
+            "metadata: {name: kv, namespace: db}\nspec: {version: 0.8.0, storage: {size: 1Gi}, %s}"
                 .formatted(spec),
             KvorumCluster.class);
   }

@@ -80,6 +80,11 @@ public final class BackupReconciler implements Reconciler<KvorumBackup>, Cleaner
         runtime.publish(List.of(new PlannedEvent(EventReason.BACKUP_ARTEFACT_KEPT, "", "the stored data of this backup is kept, because the operator no longer knows which version took it; delete it in the destination yourself")), backup);
         return new Outcome(true, plan.requeueAfter());
       }
+      Optional<String> tooOld = seen.cluster().flatMap(Unsupported::image);
+      if (action instanceof BackupAction.CreateJob && tooOld.isPresent()) {
+        runtime.publishOnce(new PlannedEvent(EventReason.SPEC_REJECTED, "", "no Job is created: " + tooOld.get()), backup);
+        return new Outcome(false, AFTER_REFUSAL);
+      }
       plan.action().ifPresent(one -> runtime.execute(one, seen));
       return new Outcome(action instanceof BackupAction.Release, action == null && runtime.isSettled(backup) ? Duration.ZERO : plan.requeueAfter());
     } catch (RefusedException e) {

@@ -98,7 +98,7 @@ final class OrphanMarkers {
       if (e.getCode() != HttpURLConnection.HTTP_FORBIDDEN) {
         throw e;
       }
-      // The operator runs with the RBAC rules of an earlier release, and has created no markers.
+      // The operator's roles lack this permission, so it has created no markers.
       return Optional.empty();
     }
   }

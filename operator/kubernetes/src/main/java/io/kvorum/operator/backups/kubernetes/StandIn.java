@@ -8,11 +8,13 @@ import io.kvorum.operator.crd.KvorumBackupStatus.Artefact;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterSpec;
 import io.kvorum.operator.shared.objects.KubernetesJson;
+import io.kvorum.operator.shared.objects.MinorVersion;
+import io.kvorum.operator.shared.runtime.OperatorVersion;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** In place of a cluster that is gone, for Jobs about what it left: the version that took the backup, the settings of its Jobs, and room to restore. */
+/** In place of a cluster that is gone, for Jobs about what it left: a version that reads the backup, the settings of its Jobs, and room to restore. */
 final class StandIn {
   private static final long ROOM = 1L << 30;
 
@@ -28,7 +30,10 @@ final class StandIn {
     return spec.retain("image", "podTemplate", "jobTemplate", "resources", "backup");
   }
 
-  /** Empty when neither this backup nor another one of the cluster says which version took it. */
+  /**
+   * Returns the operator's own version, which reads the backups of all earlier ones, unless a later version took the backup. It is empty when neither
+   * this backup nor another one of the cluster says which version took it.
+   */
   static Optional<String> version(BackupObservation seen) {
     KvorumBackup backup = seen.backup();
     return Stream.concat(Stream.of(backup), seen.backups().stream().filter(other -> other.getSpec().clusterRef().equals(backup.getSpec().clusterRef())))
@@ -36,7 +41,12 @@ final class StandIn {
         .filter(Objects::nonNull)
         .map(Artefact::version)
         .filter(version -> !version.isEmpty())
-        .findFirst();
+        .findFirst()
+        .map(taken -> later(OperatorVersion.read(), taken));
+  }
+
+  static String later(String own, String taken) {
+    return MinorVersion.parse(own).flatMap(ours -> MinorVersion.parse(taken).filter(ours::isBefore)).isPresent() ? taken : own;
   }
 
   /** @param settings {@link #jobSettings}, which this call completes */

@@ -140,7 +140,7 @@ final class BaseObjects {
   }
 
   private static boolean isOutdated(Pod pod, Effective own) {
-    return !TemplateHash.normalized(ClusterKeys.TEMPLATE_HASH.text(pod), own.cluster(), own.defaults()).equals(TemplateHash.of(own.cluster(), own.defaults()));
+    return !ClusterKeys.TEMPLATE_HASH.text(pod).equals(TemplateHash.of(own.cluster(), own.defaults()));
   }
 
   /**

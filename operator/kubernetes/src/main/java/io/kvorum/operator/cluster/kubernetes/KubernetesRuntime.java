@@ -156,7 +156,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     this.adopter = new Adopter(client, writes);
     this.reader = new ClusterReader(client, installation.caches(), installation.clock(), target, new LocalVolumes(client), growth);
     this.operations = new OperationRecords(client, installation.clock());
-    this.rollouts = new RolloutCoordinator(installation, target, writes);
+    this.rollouts = new RolloutCoordinator(installation, target);
     this.lifecycle = new MemberLifecycle(client, target, reader, writes, adopter, hold);
     this.memberPods = new MemberPods(client, reader, applier, writes, base);
     this.placement = new NodePlacement(name -> LocalVolumes.read(client, name));
@@ -179,13 +179,13 @@ public final class KubernetesRuntime implements ClusterRuntime {
             .toList();
     secrets.useCached(Optional.empty());
     List<Pod> pods = pods();
-    certificates.read(cluster, MemberPod.directMounts(pods));
+    certificates.read(cluster);
     access = certificates.access(cluster);
     rollouts.observe(cluster, members, pods);
     revisions = new KubernetesRevisions(client, writes, cluster, members, pods, rollouts.defaults());
-    List<PodState> podStates = pods.stream().map(revisions::withPresentHash)
+    List<PodState> podStates = pods.stream()
         .map(pod -> PullSettings.outdatedIfCorrected(pod, effective(pod.getMetadata().getName()).cluster(), rollouts.defaults()))
-        .map(pod -> Surroundings.pod(pod, rollouts.templateHash(cluster, pod))).toList();
+        .map(Surroundings::pod).toList();
     seenClaims = reader.claims(cluster, members);
     String template = TemplateHash.of(cluster, rollouts.defaults());
     outdatedPods = podStates.stream().filter(pod -> !pod.templateHash().equals(template)).map(PodState::member).collect(Collectors.toSet());
@@ -233,7 +233,7 @@ public final class KubernetesRuntime implements ClusterRuntime {
     }
     Map<String, String> readSecrets = secrets.lastReadVersions();
     secrets.useCached(cachedSecrets);
-    certificates.read(cluster, MemberPod.directMounts(pods()));
+    certificates.read(cluster);
     List<Node> own = lastRead.nodes().stream().flatMap(node -> caches.node(node.name()).stream()).toList();
     List<NodeState> nodes = Surroundings.nodes(own, lastRead.pods(), cluster.getSpec().podTemplate().tolerations());
     Observation seen = new Observation(
@@ -364,7 +364,6 @@ public final class KubernetesRuntime implements ClusterRuntime {
       rootPassword();
     }
     adopter.apply(observation, pods(), seenClaims);
-    RefusedException.tolerate(() -> rollouts.rememberImages(cluster, pods()));
     RefusedException.tolerate(() -> storageClasses.remember(cluster, members, reader.cachedClaims()));
     certificates.apply(cluster, members, observation.pods(), observation.store());
     base.budget(cluster, members, VolumeHealth.tooFewCopies(new Situation(observation)));

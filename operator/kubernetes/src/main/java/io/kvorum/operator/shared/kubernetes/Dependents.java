@@ -10,8 +10,8 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Reconciles a cluster's operations, backups and schedules when the cluster is new or its spec has
- * changed, because their plans depend on it. Informers of their own would cache each cluster
- * twice more.
+ * changed, because their plans depend on it. Informers of their own would cache each cluster twice
+ * more.
  */
 public final class Dependents {
   public final SimpleInboundEventSource<KvorumOperation> operations =

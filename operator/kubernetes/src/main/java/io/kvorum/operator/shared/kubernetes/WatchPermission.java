@@ -8,7 +8,7 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /**
- * Asks whether the operator may run an informer. The roles of earlier releases lack some watches,
+ * Asks whether the operator may run an informer. Roles that users maintain can lack some watches,
  * and an informer without its permission would stop the operator.
  *
  * @param namespaces the namespaces to watch; an empty name stands for all

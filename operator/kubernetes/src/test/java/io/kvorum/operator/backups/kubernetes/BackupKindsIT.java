@@ -7,7 +7,6 @@ import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.shared.kubernetes.ApiServerFixture;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** The rules of the kinds of backups, both ways, on the API server. */
@@ -74,25 +73,8 @@ class BackupKindsIT extends ApiServerFixture {
   }
 
   @Test
-  void fieldsOfVersion04NeedThatVersion() {
-    for (String field : List.of(
-        "backup: {destination: {azure: {account: shop, container: safe}}}",
-        "backup: {destination: {s3: {bucket: safe, kmsKeyID: key}}}",
-        "backup: {destination: {s3: {bucket: safe, serverSideEncryption: AES256}}}",
-        "backup: {compress: true, destination: {s3: {bucket: safe}}}",
-        "bootstrap: {etcdSnapshot: {location: 'azblob://safe/etcd.db', source: {azure: {account: shop, container: safe}}}}",
-        "bootstrap: {etcdSnapshot: {location: 's3://safe/etcd.db', source: {s3: {bucket: safe, kmsKeyID: key}}}}",
-        "bootstrap: {recovery: {location: 's3://safe/p', asOf: '2026-01-02T03:04:05Z'}}")) {
-      String name = fresh();
-      refused("KvorumCluster", name, "version: 0.1.0, storage: {size: 1Gi}, " + field, "need version 0.4.0 or later");
-      passes("KvorumCluster", name, "version: 0.4.0, storage: {size: 1Gi}, " + field);
-      refused("KvorumCluster", name, "version: 0.1.0, storage: {size: 1Gi}, " + field, "need version 0.4.0 or later");
-    }
-  }
-
-  @Test
   void aSourceGoesWithALocation() {
-    String cluster = "version: 0.1.0, storage: {size: 1Gi}, bootstrap: {recovery: {";
+    String cluster = "version: 0.9.0, storage: {size: 1Gi}, bootstrap: {recovery: {";
     passes("KvorumCluster", "r1", cluster + "location: 's3://b/p', source: {s3: {bucket: safe, endpoint: 'https://e'}}}}");
     passes("KvorumCluster", "r2", cluster + "location: 'pvc://claim', target: {time: '2026-01-02T03:04:05Z'}}}");
     refused("KvorumCluster", "r3", cluster + "backupRef: b, source: {pvc: {claimName: c}}}}", "source requires location");

@@ -149,7 +149,7 @@ final class BackupReductionIT extends ApiServerFixture {
             apiVersion: kvorum.io/v1alpha1
             kind: KvorumCluster
             metadata: {name: copy}
-            spec: {version: 0.6.0, storage: {size: 1Gi}, bootstrap: {recovery: {backupRef: %s}}}
+            spec: {version: 0.8.0, storage: {size: 1Gi}, bootstrap: {recovery: {backupRef: %s}}}
             """
                 .formatted(delta(2)))
         .inNamespace(namespace)

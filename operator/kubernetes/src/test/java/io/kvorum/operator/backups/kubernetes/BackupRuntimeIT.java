@@ -36,6 +36,7 @@ import io.kvorum.operator.shared.kubernetes.RefusalTracker;
 import io.kvorum.operator.shared.kubernetes.Writes;
 import io.kvorum.operator.shared.objects.BackupStorage;
 import io.kvorum.operator.shared.objects.Defaults;
+import io.kvorum.operator.shared.runtime.OperatorVersion;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.security.SecureRandom;
@@ -207,7 +208,7 @@ public class BackupRuntimeIT extends ApiServerFixture {
   @ParameterizedTest
   @CsvSource(delimiter = '|', textBlock = """
       KvorumOperation | clusterRef: kv, restoreInPlace: {backupRef: nightly, acknowledgeDataLoss: true}   | {"phase": "Succeeded"}
-      KvorumCluster   | version: 0.1.0, storage: {size: 1Gi}, bootstrap: {recovery: {backupRef: nightly}} | {"clusterID": "c1"}
+      KvorumCluster   | version: 0.8.0, storage: {size: 1Gi}, bootstrap: {recovery: {backupRef: nightly}} | {"clusterID": "c1"}
       """)
   void aDeletionWaitsForTheRestoreThatNamesTheBackup(String kind, String spec, String finished) {
     backups.write(read(), Serialization.unmarshal("phase: Completed\nartefact: {id: i}\n" + S3, KvorumBackupStatus.class));
@@ -280,7 +281,7 @@ public class BackupRuntimeIT extends ApiServerFixture {
     backups.execute(job(BackupJob.Kind.VERIFY), backups.observe(read()));
     for (BackupJob.Kind kind : List.of(BackupJob.Kind.DELETE, BackupJob.Kind.VERIFY)) {
       Job found = client.batch().v1().jobs().inNamespace(namespace).withName(job(kind).name()).get();
-      assertThat(found.getSpec().getTemplate().getSpec().getContainers().getFirst().getImage()).isEqualTo("kvorum/kvorum:0.7.0");
+      assertThat(found.getSpec().getTemplate().getSpec().getContainers().getFirst().getImage()).isEqualTo("kvorum/kvorum:" + OperatorVersion.read());
     }
   }
 
@@ -354,12 +355,12 @@ public class BackupRuntimeIT extends ApiServerFixture {
       var pod = client.batch().v1().jobs().inNamespace(namespace).withName(job(kind).name()).get().getSpec().getTemplate();
       assertThat(pod.getMetadata().getLabels()).containsEntry("team", "shop").containsEntry("cost", "ops");
       assertThat(pod.getSpec().getNodeSelector()).containsEntry("pool", "data");
-      assertThat(pod.getSpec().getContainers().getFirst().getImage()).isEqualTo("mirror/kvorum:0.7.0");
+      assertThat(pod.getSpec().getContainers().getFirst().getImage()).isEqualTo("mirror/kvorum:" + OperatorVersion.read());
     }
   }
 
   @Test
-  void withoutItsClusterABackupIsRunWithTheVersionThatTookIt() {
+  void withoutItsClusterABackupIsRunWithTheOperatorsVersion() {
     client.resource(runtime.surroundings().cluster()).delete();
     assertThat(backups.canRun(backups.observe(read()))).as("nothing was taken").isFalse();
     backups.write(read(), Serialization.unmarshal("phase: Completed\nartefact: {id: i, version: 0.7.0, sizeBytes: 100}\n", KvorumBackupStatus.class));
@@ -367,6 +368,6 @@ public class BackupRuntimeIT extends ApiServerFixture {
     backups.execute(job(BackupJob.Kind.DELETE), backups.observe(read()));
 
     Job made = client.batch().v1().jobs().inNamespace(namespace).withName(job(BackupJob.Kind.DELETE).name()).get();
-    assertThat(made.getSpec().getTemplate().getSpec().getContainers().getFirst().getImage()).isEqualTo("kvorum/kvorum:0.7.0");
+    assertThat(made.getSpec().getTemplate().getSpec().getContainers().getFirst().getImage()).isEqualTo("kvorum/kvorum:" + OperatorVersion.read());
   }
 }

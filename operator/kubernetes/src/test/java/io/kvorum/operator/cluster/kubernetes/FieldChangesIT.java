@@ -74,7 +74,7 @@ class FieldChangesIT extends ApiServerFixture {
     RawResources clusters = resources("KvorumCluster");
     ObjectNode before =
         clusters.create(
-            Serialization.unmarshal("version: 0.4.0\nstorage: {size: 1Gi}", JsonNode.class));
+            Serialization.unmarshal("version: 0.9.0\nstorage: {size: 1Gi}", JsonNode.class));
     List<String> options = reloadableOptions();
     assertThat(options).contains("user-rate-limits", "log-level");
     for (String option : options) {

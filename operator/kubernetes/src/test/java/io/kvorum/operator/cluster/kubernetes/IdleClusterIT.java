@@ -287,7 +287,7 @@ class IdleClusterIT extends ApiServerFixture {
             1,
             false,
             true,
-            "0.1.0",
+            "0.8.0",
             "3.6.0",
             config,
             fingerprints,

@@ -16,7 +16,6 @@ import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.cluster.desired.Storage;
-import io.kvorum.operator.cluster.engine.RevisionStore;
 import io.kvorum.operator.cluster.kubernetes.volume.ClaimCopies;
 import io.kvorum.operator.cluster.member.RevisionRecord;
 import io.kvorum.operator.cluster.observe.Observation;
@@ -105,7 +104,7 @@ class KubernetesRuntimeIT extends ApiServerFixture {
     });
     assertThat(seen.pods()).singleElement().satisfies(state -> {
       assertThat(state.templateHash()).isEqualTo(seen.facts().templateHash());
-      assertThat(state.version()).isEqualTo("0.1.0");
+      assertThat(state.version()).isEqualTo("0.8.0");
       assertThat(state.ready()).isFalse();
     });
     assertThat(runtime.endpoints()).as("a pod without an address cannot be asked").isEmpty();
@@ -224,26 +223,6 @@ class KubernetesRuntimeIT extends ApiServerFixture {
     assertThat(after).isNotEqualTo(before);
     assertThat(recognised(after, Set.of()).configHash()).isEqualTo(facts.configHash());
     assertThat(recognised(before, Set.of()).configHash()).isNotEqualTo(facts.configHash());
-  }
-
-  @Test
-  void aPodOfAnEarlierOperatorSurvivesChangesOfAnOptionThatItsHashCovered() {
-    apply("auth: {enabled: true}, config: {user-rate-limits: 'alice=1'}");
-    pass();
-    start();
-    runtime.surroundings();
-    RevisionStore revisions = runtime.revisions().orElseThrow();
-    revisions.write(RevisionRecord.first(runtime.surroundings().cluster(), revisions.wanted()));
-    // The operator of 0.7.0 has computed this hash for the same spec.
-    client.resource(pod()).edit(pod -> pod.edit().editMetadata().addToAnnotations(ClusterKeys.TEMPLATE_HASH.name(), "703dce41e64c3690").endMetadata().build());
-
-    for (String limit : List.of("alice=2", "alice=3")) {
-      apply("auth: {enabled: true}, config: {user-rate-limits: '" + limit + "'}");
-      Observation seen = runtime.surroundings();
-      assertThat(seen.pods().getFirst().templateHash()).as(limit).isEqualTo(seen.facts().templateHash());
-      revisions = runtime.revisions().orElseThrow();
-      revisions.write(revisions.read().orElseThrow().withServed(revisions.wanted()));
-    }
   }
 
   @Test
@@ -433,7 +412,7 @@ class KubernetesRuntimeIT extends ApiServerFixture {
     client.resource(
             Serialization.unmarshal(
                 "apiVersion: kvorum.io/v1alpha1\nkind: KvorumCluster\nmetadata: {name: first, namespace: " + namespace
-                    + "}\nspec: {version: 0.1.0, storage: {size: 1Gi}}\n",
+                    + "}\nspec: {version: 0.8.0, storage: {size: 1Gi}}\n",
                 KvorumCluster.class))
         .create();
     KubernetesRuntime first = runtime("first", "other/kvorum");
@@ -444,13 +423,13 @@ class KubernetesRuntimeIT extends ApiServerFixture {
 
     runtime = runtime("kv", "other/kvorum");
     Observation.Facts facts = runtime.surroundings().facts();
-    assertThat(facts.turn()).contains(namespace + "/first is the first to run other/kvorum:0.1.0");
+    assertThat(facts.turn()).contains(namespace + "/first is the first to run other/kvorum:0.8.0");
     assertThat(facts.templateHash()).as("nothing to restart").isEqualTo(serving.getMetadata().getAnnotations().get(ClusterKeys.TEMPLATE_HASH.name()));
 
     runtime.deletePod(MEMBER, serving.getMetadata().getUid());
     await(() -> pod() == null);
     start();
-    assertThat(pod().getSpec().getContainers().getFirst().getImage()).isEqualTo("kvorum/kvorum:0.1.0");
+    assertThat(pod().getSpec().getContainers().getFirst().getImage()).isEqualTo("kvorum/kvorum:0.8.0");
   }
 
   @Test

@@ -156,8 +156,11 @@ class PlacementIT extends ApiServerFixture {
     spec("replicas: 3", "");
     nodes("a1");
     join(2);
-    forbid("object.metadata.name == 'kv-1' && 'kvorum.io/movable' in object.metadata.annotations");
-    spec("jvmOptions: [-Xss1m]", "");
+    // Only PodPlacement sets minDomains.
+    forbid(
+        "object.metadata.name == 'kv-1'"
+            + " && object.spec.topologySpreadConstraints.exists(one, has(one.minDomains))");
+    spec("spread: {require: Node}", "");
 
     assertThat(runtime.surroundings().facts().podRejection()).get().asString().contains("kv-1");
   }

@@ -255,7 +255,7 @@ class RefusalsIT extends ApiServerFixture {
                 + name
                 + ", namespace: "
                 + namespace
-                + "}\nspec: {version: 0.1.0, storage: {size: 1Gi}, "
+                + "}\nspec: {version: 0.8.0, storage: {size: 1Gi}, "
                 + spec
                 + "}\n",
             KvorumCluster.class);

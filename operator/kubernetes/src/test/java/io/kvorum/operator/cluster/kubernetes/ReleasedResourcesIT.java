@@ -144,7 +144,7 @@ class ReleasedResourcesIT extends ApiServerFixture {
   }
 
   @ParameterizedTest
-  @MethodSource("io.kvorum.operator.release.Release#all")
+  @MethodSource("io.kvorum.operator.release.Release#supported")
   void theRuntimeFindsItsPodsUpToDate(Release release) throws IOException {
     for (Release.Member recorded : release.members()) {
       cluster();

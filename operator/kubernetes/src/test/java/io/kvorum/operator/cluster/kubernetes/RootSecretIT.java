@@ -93,7 +93,7 @@ class RootSecretIT extends ApiServerFixture {
             kind: KvorumCluster
             metadata: {name: second, namespace: %s}
             spec:
-              version: 0.1.0
+              version: 0.8.0
               storage: {size: 1Gi}
               auth: {enabled: true, rootCredentialsSecretRef: kv-root}
             """

@@ -30,7 +30,7 @@ class SpecChangesIT extends ApiServerFixture {
     String storage = spec.contains("storage:") ? "" : "storage: {size: 1Gi}, ";
     client
         .resource(
-            "apiVersion: kvorum.io/v1alpha1\nkind: KvorumCluster\nmetadata: {name: kv}\nspec: {version: 0.1.0, %s%s}"
+            "apiVersion: kvorum.io/v1alpha1\nkind: KvorumCluster\nmetadata: {name: kv}\nspec: {version: 0.8.0, %s%s}"
                 .formatted(storage, spec))
         .inNamespace(namespace)
         .update();
@@ -200,7 +200,7 @@ class SpecChangesIT extends ApiServerFixture {
     claim.delete();
     pass();
     assertThat(pod().getMetadata().getUid()).isEqualTo(uid);
-    assertThat(StagedImageRollout.image(pod())).isEqualTo("corrected:0.1.0");
+    assertThat(StagedImageRollout.image(pod())).isEqualTo("corrected:0.8.0");
     assertThat(outdated()).as("such a pod proves no revision").isTrue();
   }
 

@@ -102,7 +102,7 @@ public class UntrustedInputsIT extends ApiServerFixture {
           KvorumBackupSchedule | clusterRef: kv, schedule: '0 0 * * *', retention: {keepLast: 1} | runs: 7
           KvorumOperation      | clusterRef: kv, compact: {}                                    | phase: Running
           KvorumUser           | clusterRef: kv, permissions: [{prefix: a/, access: Read}]                | username: root
-          KvorumCluster        | version: 0.1.0, storage: {size: 1Gi}                           | clusterID: c1
+          KvorumCluster        | version: 0.8.0, storage: {size: 1Gi}                           | clusterID: c1
           """)
   void aStatusCannotBeWrittenThroughTheResource(String kind, String spec, String status) {
     String yaml =

@@ -217,11 +217,11 @@ class InjectionIT extends ApiServerFixture {
     assertThat(pod.getSpec().getInitContainers()).extracting(Container::getName).containsExactly(AgentContainer.NAME, "first");
     Container agent = pod.getSpec().getInitContainers().getFirst();
     assertThat(agent.getRestartPolicy()).isEqualTo("Always");
-    assertThat(agent.getImage()).isEqualTo("kvorum/kvorum:0.1.0");
+    assertThat(agent.getImage()).isEqualTo("kvorum/kvorum:0.8.0");
     assertThat(agent.getArgs()).contains("--user=agent:" + namespace + ":asks", "--mirror=shop/", "--readiness=http://127.0.0.1:8080/ready");
     Container web = pod.getSpec().getContainers().getFirst();
     assertThat(web.getEnv()).extracting(EnvVar::getName).containsExactly("KVORUM_ENDPOINTS", "ETCDCTL_ENDPOINTS");
-    assertThat(web.getLifecycle().getPreStop().getSleep().getSeconds()).isEqualTo(7);
+    assertThat(web.getLifecycle().getPreStop().getHttpGet().getPath()).startsWith("/drain?seconds=7&");
     assertThat(secrets(pod)).containsExactly("kvorum-agent-asks");
   }
 
@@ -467,7 +467,7 @@ class InjectionIT extends ApiServerFixture {
     await(() -> client.v1().events().inNamespace(namespace).list().getItems().stream().anyMatch(event -> String.valueOf(event.getMessage()).contains("cannot get its kvorum-agent")));
     assertThat(pods("once")).isEmpty();
 
-    client.resource("apiVersion: kvorum.io/v1alpha1\nkind: KvorumCluster\nmetadata: {name: later}\nspec: {version: 0.1.0, storage: {size: 1Gi}}\n").inNamespace(namespace).create();
+    client.resource("apiVersion: kvorum.io/v1alpha1\nkind: KvorumCluster\nmetadata: {name: later}\nspec: {version: 0.8.0, storage: {size: 1Gi}}\n").inNamespace(namespace).create();
 
     assertThat(AgentContainer.isIn(onlyPod("once"))).isTrue();
   }

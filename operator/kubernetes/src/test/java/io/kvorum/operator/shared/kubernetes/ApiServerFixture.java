@@ -107,7 +107,7 @@ public abstract class ApiServerFixture {
     client
         .resource(
             Serialization.unmarshal(
-                "apiVersion: kvorum.io/v1alpha1\nkind: KvorumCluster\nmetadata: {name: kv, namespace: " + namespace + "}\nspec: {version: 0.1.0, "
+                "apiVersion: kvorum.io/v1alpha1\nkind: KvorumCluster\nmetadata: {name: kv, namespace: " + namespace + "}\nspec: {version: 0.8.0, "
                     + storage + spec + "}\n",
                 KvorumCluster.class))
         .fieldManager("user")
@@ -185,7 +185,7 @@ public abstract class ApiServerFixture {
   /** What the planner is shown of a member that answers this. */
   public MemberAnswer recognised(String configHash, Set<String> fingerprints) {
     MemberAnswer answer =
-        new MemberAnswer(MEMBER, Instant.now(), 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, false, true, "0.1.0", "3.6.0", configHash, fingerprints, List.of());
+        new MemberAnswer(MEMBER, Instant.now(), 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, false, true, "0.8.0", "3.6.0", configHash, fingerprints, List.of());
     runtime.surroundings();
     return runtime.recognise(new StoreState(List.of(answer), Optional.empty(), List.of(), Optional.empty())).answers().getFirst();
   }

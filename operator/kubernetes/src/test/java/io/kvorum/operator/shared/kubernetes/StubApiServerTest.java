@@ -156,7 +156,8 @@ class StubApiServerTest {
 
   @Test
   void anInspectionThatFoundDamageReportsUnreadableData() {
-    Inspections inspections = inspectionEnded("exitCode: 1, message: the log is damaged");
+    Inspections inspections =
+        inspectionEnded("exitCode: 1, message: 'any words {\"data-state\":\"damaged\"}'");
     assertThat(inspections.reports(cluster, List.of()))
         .singleElement()
         .matches(report -> !report.readable());
@@ -270,7 +271,8 @@ class StubApiServerTest {
     assertThat(runtime.observe(backup).jobs().getFirst().message()).as("without a log").isEmpty();
 
     String last = "segments: 1.2 GB of 4.0 GB, 80.0 MB/s, 35 s left";
-    answers.put(CORE + "pods/web/log", "log: 3 B in 0.1 s\n" + last + "\nwarning: other text\n");
+    String line = "{\"progress\":{\"amount\":\"1.2 GB\",\"text\":\"" + last + "\"}}";
+    answers.put(CORE + "pods/web/log", "log: 3 B in 0.1 s\n" + line + "\nwarning: other text\n");
     assertThat(runtime.observe(backup).jobs().getFirst().message()).isEqualTo(last);
   }
 

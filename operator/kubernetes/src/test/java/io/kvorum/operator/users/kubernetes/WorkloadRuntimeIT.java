@@ -476,7 +476,7 @@ class WorkloadRuntimeIT extends ApiServerFixture {
 
   /** Creates the cluster "other", which has no members, and returns one pass over its workloads. */
   private Supplier<List<String>> otherCluster() {
-    created("{apiVersion: kvorum.io/v1alpha1, kind: KvorumCluster, metadata: {name: other}, spec: {version: 0.1.0, storage: {size: 1Gi}}}");
+    created("{apiVersion: kvorum.io/v1alpha1, kind: KvorumCluster, metadata: {name: other}, spec: {version: 0.8.0, storage: {size: 1Gi}}}");
     KubernetesRuntime other = runtime("other", "kvorum/kvorum");
     other.applyBase(other.surroundings());
     return () -> {

@@ -9,7 +9,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * The store's builds on this machine, by version: what images are elsewhere.
@@ -19,9 +18,6 @@ import java.util.Set;
 record Builds(Map<String, Path> launchers) {
   private static final String VERSION_LINE = "Kvorum Version:";
 
-  /** The versions that releases 0.1.0 to 0.3.0 report. */
-  private static final Set<String> UNNUMBERED = Set.of("0.1.0", "0.1.0-SNAPSHOT");
-
   Builds {
     launchers = Collections.unmodifiableMap(new LinkedHashMap<>(launchers));
   }
@@ -30,19 +26,18 @@ record Builds(Map<String, Path> launchers) {
     return launchers.keySet().iterator().next();
   }
 
-  /** Whether this version means the default build, as it did while every release had that version. */
-  boolean isAlias(String version) {
-    return UNNUMBERED.contains(version) && !launchers.containsKey(version);
-  }
-
   /** Whether a manifest may ask for this version. */
   boolean offers(String version) {
-    return (launchers.containsKey(version) || isAlias(version)) && launcher(version).isPresent();
+    return launchers.containsKey(version) && launcher(version).isPresent();
   }
 
   /** An upgrade replaces the program, so a member whose version is gone starts with the default build. */
+  String versionFor(String version) {
+    return launchers.containsKey(version) ? version : defaultVersion();
+  }
+
   Optional<Path> launcher(String version) {
-    return Optional.of(launchers.getOrDefault(version, launchers.get(defaultVersion()))).filter(Files::isExecutable);
+    return Optional.of(launchers.get(versionFor(version))).filter(Files::isExecutable);
   }
 
   /**

@@ -89,8 +89,6 @@ public final class LocalRuntime implements ClusterRuntime {
       KvorumCluster cluster = state.cluster();
       certificates.read(cluster);
       access = certificates.access(cluster);
-      // Releases before 0.8.0 recorded another hash for the same spec.
-      processes.replaceHash(templateHash(cluster, MemberConfig.formerRestartHash(cluster.getSpec())), templateHash(cluster));
       List<Observation.PodState> pods = new ArrayList<>();
       for (ProcessRecord record : processes.all()) {
         pods.add(pod(record));
@@ -122,7 +120,7 @@ public final class LocalRuntime implements ClusterRuntime {
     boolean alive = processes.isAlive(record);
     String waiting = alive ? "" : builds.launcher(record.version()).isPresent() ? (record.restarts() > 0 ? "CrashLoopBackOff" : "ContainerCreating") : "ErrImagePull";
     return new Observation.PodState(
-        record.member(), record.uid(), Instant.ofEpochMilli(record.createdMillis()), record.templateHash(), record.version(),
+        record.member(), record.uid(), Instant.ofEpochMilli(record.createdMillis()), record.templateHash(), builds.versionFor(record.version()),
         alive && readiness.isReady(places.healthUrl(state.slot(record.member()))), alive, record.terminatingMillis() > 0, NODE, waiting, record.restarts(),
         record.servesClients(), false, waiting,
         alive || record.restarts() == 0 ? Optional.empty() : MemberExits.refusal(places.log(record.member()), record.failedMillis()), 0, "");
@@ -134,10 +132,7 @@ public final class LocalRuntime implements ClusterRuntime {
   }
 
   private static String templateHash(KvorumCluster cluster) {
-    return templateHash(cluster, MemberConfig.restartHash(cluster.getSpec()));
-  }
-
-  private static String templateHash(KvorumCluster cluster, String options) {
+    String options = MemberConfig.restartHash(cluster.getSpec());
     return Digest.sha256(cluster.acceptedVersion() + "\n" + String.join(" ", cluster.getSpec().jvmOptions()) + "\n" + options);
   }
 

@@ -20,7 +20,6 @@ import java.time.InstantSource;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -79,13 +78,8 @@ final class LocalState {
 
   /** Whether a folder holds a cluster already. */
   static boolean isBegun(Path root) throws IOException {
-    return stored(root).isPresent();
-  }
-
-  /** Returns the cluster in a directory, and creates nothing. */
-  static Optional<KvorumCluster> stored(Path root) throws IOException {
     Path directory = root.resolve(CLUSTER);
-    return CheckedFiles.isDirectory(directory) ? new ObjectFiles<>(directory, KvorumCluster.class).all().stream().findFirst() : Optional.empty();
+    return CheckedFiles.isDirectory(directory) && !new ObjectFiles<>(directory, KvorumCluster.class).all().isEmpty();
   }
 
   KvorumCluster cluster() {

@@ -49,9 +49,4 @@ record ProcessRecord(
     return new ProcessRecord(
         member, uid, createdMillis, pid, startedMillis, templateHash, version, restarts, failedMillis, terminatingMillis, serve, mode, clusterToken, initialPeers);
   }
-
-  ProcessRecord withHash(String hash) {
-    return new ProcessRecord(
-        member, uid, createdMillis, pid, startedMillis, hash, version, restarts, failedMillis, terminatingMillis, servesClients, mode, clusterToken, initialPeers);
-  }
 }

@@ -70,14 +70,6 @@ final class ProcessTable {
     }
   }
 
-  void replaceHash(String former, String present) throws IOException {
-    for (ProcessRecord record : records.values().toArray(ProcessRecord[]::new)) {
-      if (record.templateHash().equals(former)) {
-        update(record.withHash(present));
-      }
-    }
-  }
-
   /** Begins to end the process of this uid; another one's is left alone. */
   void terminate(String member, String uid) throws IOException {
     ProcessRecord record = records.get(member);

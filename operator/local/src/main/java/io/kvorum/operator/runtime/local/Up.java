@@ -85,18 +85,13 @@ public final class Up {
       }
       KvorumCluster wanted;
       try {
-        wanted = options.file().isPresent() ? read(null) : ClusterFile.defaults(options.members(), versionWithoutFile());
+        wanted = options.file().isPresent() ? read(null) : ClusterFile.defaults(options.members(), builds.defaultVersion());
       } catch (ClusterFile.RefusedException refused) {
         out.println("kvorum up: " + refused.getMessage());
         return 1;
       }
       return serve(wanted);
     }
-  }
-
-  /** A directory of 0.3.0 keeps its alias, because 0.3.0 could not start members of another version after a rollback. */
-  private String versionWithoutFile() throws IOException {
-    return LocalState.stored(options.data()).map(cluster -> cluster.getSpec().version()).filter(builds::isAlias).orElse(builds.defaultVersion());
   }
 
   private int serve(KvorumCluster wanted) throws IOException, InterruptedException {

@@ -60,6 +60,6 @@ class ClaimsTest {
     wanted.getMetadata().setName("m");
     assertThatThrownBy(() -> LocalState.open(root, wanted, InstantSource.system()))
         .hasMessageContaining("holds the data of members");
-    assertThat(LocalState.stored(root)).isEmpty();
+    assertThat(LocalState.isBegun(root)).isFalse();
   }
 }

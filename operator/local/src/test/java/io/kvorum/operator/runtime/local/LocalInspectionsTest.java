@@ -34,7 +34,7 @@ class LocalInspectionsTest {
     assertThat(readable(failure.formatted("the log is damaged", "unknown"))).isEmpty();
     assertThat(readable("echo do not mix the files of different members >&2; exit 1")).isEmpty();
     assertThat(readable(failure.formatted("any words", "damaged"))).contains(false);
-    assertThat(readable("echo the log is damaged >&2; exit 1")).contains(false);
+    assertThat(readable("echo the log is damaged >&2; exit 1")).isEmpty();
     assertThat(readable("echo '{\"last_index\": 3}'")).contains(true);
     assertThat(inspections.problems()).isEmpty();
   }

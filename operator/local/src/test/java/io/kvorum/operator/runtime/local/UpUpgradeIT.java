@@ -4,10 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.operator.cluster.engine.ClusterEngine;
-import io.kvorum.operator.crd.Condition;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterStatus;
-import io.kvorum.operator.crd.KvorumClusterStatusBuilder;
 import io.kvorum.operator.shared.grpc.StoreAccess;
 import io.kvorum.operator.shared.grpc.StoreAdmin;
 import java.io.ByteArrayOutputStream;
@@ -16,74 +14,42 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code kvorum up} on the directory of a release whose program has been replaced. */
 class UpUpgradeIT {
-  private static final String OLD = "0.1.0-SNAPSHOT";
-  private static final String PREVIOUS = "0.8.0";
-
   @TempDir Path data;
   @AutoClose private final ReservedPorts ports = new ReservedPorts();
 
-  @Test
-  void theDirectoryAndTheManifestOfAnUnnumberedReleaseKeepWorking() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"0.1.0-SNAPSHOT", "0.8.0"})
+  void theDirectoryOfAnyReleaseMovesToThisVersion(String release) throws Exception {
     Path launcher = Path.of(System.getProperty("kvorum.store"));
     LocalKv kv =
         new LocalKv(
             List.of(new StoreAdmin.Endpoint("kvorum-0", "http://127.0.0.1:" + ports.basePort())),
             StoreAccess.PLAIN);
-    run(new Builds(Map.of(OLD, launcher)), Optional.empty(), () -> kv.put("key", "kept"));
-    KvorumCluster old = cluster();
-    old.setStatus(
-        KvorumClusterStatusBuilder.builder(old.getStatus())
-            .version(new KvorumClusterStatus.Version(OLD, OLD))
-            .build());
-    clusters().put(old);
-
     Builds upgraded = Builds.of(List.of(launcher));
     String version = upgraded.defaultVersion();
-    Runnable read = () -> assertThat(kv.get("key")).isEqualTo("kept");
-    for (Optional<Path> file : List.of(Optional.<Path>empty(), manifest(OLD))) {
-      run(upgraded, file, read);
-      assertThat(cluster().getStatus().version())
-          .isEqualTo(new KvorumClusterStatus.Version(version, OLD));
-      assertThat(cluster().getStatus().condition("SpecAccepted").orElseThrow().status())
-          .isEqualTo(Condition.Status.TRUE);
-      assertThat(data.resolve("processes.json"))
-          .as("after a rollback, 0.3.0 starts only members with its own version")
-          .content()
-          .contains(OLD);
+    run(upgraded, () -> kv.put("key", "kept"));
+    // The spec, the statuses and the records of the processes all name the version.
+    try (Stream<Path> files = Files.walk(data, 2)) {
+      for (Path file :
+          files
+              .filter(one -> one.toString().matches(".*/(processes.json|(cluster|members)/.*)"))
+              .toList()) {
+        Files.writeString(file, Files.readString(file).replace(version, release));
+      }
     }
-
-    run(upgraded, manifest(version), read);
-    assertThat(cluster().acceptedVersion()).isEqualTo(version);
-  }
-
-  @Test
-  void theDirectoryOfThePreviousReleaseMovesToThisVersion() throws Exception {
-    Path launcher = Path.of(System.getProperty("kvorum.store"));
-    LocalKv kv =
-        new LocalKv(
-            List.of(new StoreAdmin.Endpoint("kvorum-0", "http://127.0.0.1:" + ports.basePort())),
-            StoreAccess.PLAIN);
-    run(new Builds(Map.of(PREVIOUS, launcher)), Optional.empty(), () -> kv.put("key", "kept"));
-    KvorumCluster old = cluster();
-    old.setStatus(
-        KvorumClusterStatusBuilder.builder(old.getStatus())
-            .version(new KvorumClusterStatus.Version(PREVIOUS, PREVIOUS))
-            .build());
-    clusters().put(old);
-
-    Builds upgraded = Builds.of(List.of(launcher));
-    String version = upgraded.defaultVersion();
-    run(upgraded, Optional.empty(), () -> assertThat(kv.get("key")).isEqualTo("kept"));
+    assertThat(cluster().acceptedVersion()).isEqualTo(release);
+    run(upgraded, () -> assertThat(kv.get("key")).isEqualTo("kept"));
     assertThat(cluster().getStatus().version())
         .isEqualTo(new KvorumClusterStatus.Version(version, version));
   }
@@ -96,24 +62,11 @@ class UpUpgradeIT {
     return clusters().all().getFirst();
   }
 
-  private Optional<Path> manifest(String version) throws IOException {
-    String text =
-        """
-        spec:
-          replicas: 1
-          version: %s
-          storage: {size: 8Gi}
-          tls: {client: {mode: Disabled}, peer: {mode: Disabled}}
-          update: {minReadySeconds: 0}
-        """;
-    return Optional.of(Files.writeString(data.resolve("wanted.yaml"), text.formatted(version)));
-  }
-
-  private void run(Builds builds, Optional<Path> file, Runnable whenReady) throws Exception {
+  private void run(Builds builds, Runnable whenReady) throws Exception {
     ByteArrayOutputStream printed = new ByteArrayOutputStream();
     Up up =
         new Up(
-            new UpOptions(file, 1, data, ports.basePort()),
+            new UpOptions(Optional.empty(), 1, data, ports.basePort()),
             builds,
             new PrintStream(printed, true, UTF_8),
             ClusterEngine.Progress.NONE);

@@ -1,6 +1,7 @@
 package io.kvorum.operator.cluster.rule.lifecycle;
 
 import io.kvorum.operator.cluster.plan.Draft;
+import io.kvorum.operator.cluster.plan.OldVersion;
 import io.kvorum.operator.cluster.plan.Plan.Reason;
 import io.kvorum.operator.cluster.plan.Situation;
 import io.kvorum.operator.cluster.rule.Rung;
@@ -34,7 +35,9 @@ public final class DeletionProtection implements Rung {
         "the cluster was deleted while spec.deletion.protect is true, so its members and PVCs stay;"
             + " set the field to false to finish the deletion. To keep the cluster, delete it again"
             + " with --cascade=orphan and then create it again");
-    if (!situation.spec().paused() && !draft.memory().hibernated()) {
+    if (!situation.spec().paused()
+        && !draft.memory().hibernated()
+        && !OldVersion.isInUse(situation)) {
       UPKEEP.keepRunning(situation, draft);
     }
     return true;

@@ -1,6 +1,7 @@
 package io.kvorum.operator.cluster.rule.lifecycle;
 
 import io.kvorum.operator.cluster.plan.Draft;
+import io.kvorum.operator.cluster.plan.OldVersion;
 import io.kvorum.operator.cluster.plan.Plan.Reason;
 import io.kvorum.operator.cluster.plan.Situation;
 import io.kvorum.operator.cluster.plan.WantedBackup;
@@ -23,6 +24,10 @@ final class FinalBackup {
     }
     if (situation.facts().namespaceEnds()) {
       return true; // Nothing can be made there any more: neither a backup nor the pods that it would be taken of.
+    }
+    if (OldVersion.isInUse(situation)) {
+      draft.progress(Reason.WAITING_FOR_USER, "the cluster's version is too old for a final backup; set deletion.finalBackup to false to skip it");
+      return false;
     }
     draft.requeue(Draft.PROMPT);
     if (draft.memory().finalBackup().isEmpty()) {

@@ -210,11 +210,7 @@ public final class Rebalancing implements Rung {
     if (affinity != null && affinity.getPodAffinity() != null) {
       return Optional.of("podTemplate.affinity.podAffinity ties it to other pods" + byHand);
     }
-    return situation.observation().placement().onlyOlderPods() && setting(situation).isEmpty()
-        ? Optional.of(
-            "an upgrade of the operator alone restarts no member; to allow the move, set"
-                + " spec.spread.rebalanceAfter to 5m")
-        : Optional.empty();
+    return Optional.empty();
   }
 
   /** Says what a move that is otherwise due waits for. */
@@ -277,12 +273,10 @@ public final class Rebalancing implements Rung {
     return Optional.ofNullable(situation.spec().spread()).map(SpreadSpec::rebalanceAfter);
   }
 
-  private static Optional<String> setting(Situation situation) {
-    return field(situation).or(() -> ClusterKeys.REBALANCE_AFTER.find(situation.cluster()));
-  }
-
   private static String delayText(Situation situation) {
-    return setting(situation).orElse(DEFAULT_DELAY.toMinutes() + "m");
+    return field(situation)
+        .or(() -> ClusterKeys.REBALANCE_AFTER.find(situation.cluster()))
+        .orElse(DEFAULT_DELAY.toMinutes() + "m");
   }
 
   /** Returns how long a node must have been usable, or nothing if moves are turned off. */

@@ -97,8 +97,7 @@ public final class OperationAdmission implements Reconciler<KvorumOperation> {
                 .get());
     if (operation.known().phase().isFinal()) {
       // An earlier release has written no conditions.
-      boolean complete =
-          records.withConditions(operation.known()).equals(operation.known());
+      boolean complete = records.withConditions(operation.known()).equals(operation.known());
       return expire(
           cluster, complete ? operation : records.write(cluster, operation, operation.known()));
     }

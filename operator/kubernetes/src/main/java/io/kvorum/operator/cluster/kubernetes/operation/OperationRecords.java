@@ -90,9 +90,7 @@ public final class OperationRecords {
     if (current && status.phase() != Phase.PENDING) {
       cluster.ifPresent(one -> record(one, KvorumResource.withStatus(stored, status)));
     }
-    return client
-        .resource(KvorumResource.withStatus(seen, withConditions(status)))
-        .updateStatus();
+    return client.resource(KvorumResource.withStatus(seen, withConditions(status))).updateStatus();
   }
 
   /** Returns the status as it is written. */

@@ -11,7 +11,6 @@ import io.kvorum.operator.cluster.observe.Placement;
 import io.kvorum.operator.crd.Api;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.PodTemplate;
-import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.shared.objects.Defaults;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -63,11 +62,7 @@ public final class NodePlacement {
     Map<String, Set<String>> reachable = new HashMap<>();
     bound.forEach((member, name) ->
         volumes.get(name).ifPresent(volume -> reachable.put(member, reachable(volume, nodes))));
-    return new Placement(
-        nodes.stream().map(this::describe).toList(),
-        reachable,
-        pods.stream().allMatch(pod -> ClusterKeys.MOVABLE.text(pod).isEmpty()),
-        podRejection);
+    return new Placement(nodes.stream().map(this::describe).toList(), reachable, podRejection);
   }
 
   /** Returns the pods' nodes, and of other nodes that are alike those that were usable first. */

@@ -33,7 +33,6 @@ public record PodPlacement(KvorumCluster cluster, List<KvorumMember> members, Li
    */
   public Pod spread(
       Pod pod, KvorumMember member, List<Pod> pods, Supplier<Optional<PersistentVolume>> volume) {
-    pod.getMetadata().getAnnotations().put(ClusterKeys.MOVABLE.name(), "true");
     boolean zoned = nodes.stream().allMatch(node -> label(node, Spread.ZONE) != null);
     Pod spread = zoned ? pod : Spread.forUnlabelledNodes(pod, cluster);
     List<String> keys = Spread.requiredKeys(cluster.getSpec());

@@ -8,7 +8,6 @@ import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.cluster.engine.RevisionStore;
 import io.kvorum.operator.cluster.member.MemberPod;
-import io.kvorum.operator.cluster.member.PodConfig;
 import io.kvorum.operator.cluster.member.Revision;
 import io.kvorum.operator.cluster.member.Revision.Effective;
 import io.kvorum.operator.cluster.member.RevisionRecord;
@@ -18,10 +17,8 @@ import io.kvorum.operator.crd.KvorumMember;
 import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.shared.kubernetes.Writes;
 import io.kvorum.operator.shared.objects.Defaults;
-import io.kvorum.operator.shared.objects.Names;
 import io.kvorum.operator.shared.objects.SpecMetadata;
 import io.kvorum.operator.shared.runtime.RefusedException;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -53,12 +50,7 @@ public final class KubernetesRevisions implements RevisionStore {
     this.members = members;
     this.pods = pods;
     this.defaults = defaults;
-    this.record =
-        stored(cluster, members)
-            .or(() ->
-                new UnrecordedRevision(cluster, defaults, this::configFile)
-                    .find(members, pods)
-                    .map(served -> RevisionRecord.first(cluster, served)));
+    this.record = stored(cluster, members);
   }
 
   /** Members that a new KvorumCluster has adopted pass their record on to it. */
@@ -114,14 +106,6 @@ public final class KubernetesRevisions implements RevisionStore {
 
   @Override
   public void write(RevisionRecord decided) {
-    // Once another revision has served, nothing would tell what an earlier hash stood for.
-    for (Pod pod : pods) {
-      String hash = ClusterKeys.TEMPLATE_HASH.text(withPresentHash(pod));
-      if (!hash.equals(ClusterKeys.TEMPLATE_HASH.text(pod))) {
-        RefusedException.tolerate(
-            () -> writes.annotate(pod, Map.of(ClusterKeys.TEMPLATE_HASH.name(), hash)));
-      }
-    }
     RevisionRecord next = decided.notingPullSecrets(defaults);
     String text = next.text();
     members.forEach(member -> annotate(member, text));
@@ -129,34 +113,12 @@ public final class KubernetesRevisions implements RevisionStore {
     record = Optional.of(next);
   }
 
-  /**
-   * Returns the pod with the template hash that this release would have given it. The revision that
-   * served counts too, because the spec may have changed since the pod was created.
-   */
-  public Pod withPresentHash(Pod pod) {
-    String recorded = ClusterKeys.TEMPLATE_HASH.text(pod);
-    String hash = TemplateHash.upgraded(recorded, cluster, defaults);
-    if (record.isPresent()) {
-      Effective served = record.get().served().applyTo(cluster, defaults);
-      hash = TemplateHash.upgraded(hash, served.cluster(), served.defaults());
-    }
-    return hash.equals(recorded)
-        ? pod
-        : pod.edit()
-            .editMetadata()
-            .addToAnnotations(ClusterKeys.TEMPLATE_HASH.name(), hash)
-            .endMetadata()
-            .build();
-  }
-
   /** The object gets its new resourceVersion, because this reconcile still writes its status. */
   private void annotate(HasMetadata object, String text) {
     if (ClusterKeys.SERVED_REVISION.text(object).equals(text)) {
       return;
     }
-    Map<String, String> annotations = new HashMap<>();
-    annotations.put(ClusterKeys.SERVED_REVISION.name(), text);
-    annotations.put(ClusterKeys.LAST_IMAGE.name(), null);
+    Map<String, String> annotations = Map.of(ClusterKeys.SERVED_REVISION.name(), text);
     String version = object.getMetadata().getResourceVersion();
     String patch =
         Serialization.asJson(
@@ -169,16 +131,5 @@ public final class KubernetesRevisions implements RevisionStore {
                     .patch(PatchContext.of(PatchType.JSON_MERGE), patch)
                     .getMetadata());
     RefusedException.tolerate(() -> writes.noting(object, write));
-  }
-
-  private String configFile(String member) {
-    return Optional.ofNullable(
-            client
-                .configMaps()
-                .inNamespace(cluster.getMetadata().getNamespace())
-                .withName(Names.config(member))
-                .get())
-        .map(found -> found.getData().get(PodConfig.FILE))
-        .orElse("");
   }
 }

@@ -1,19 +1,14 @@
 package io.kvorum.operator.cluster.kubernetes.revision;
 
 import io.fabric8.kubernetes.api.model.Pod;
-import io.kvorum.operator.cluster.member.MemberPod;
-import io.kvorum.operator.cluster.member.TemplateHash;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumMember;
-import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.shared.kubernetes.Caches;
 import io.kvorum.operator.shared.kubernetes.Installation;
 import io.kvorum.operator.shared.kubernetes.RolloutLimiter;
-import io.kvorum.operator.shared.kubernetes.Writes;
 import io.kvorum.operator.shared.objects.ClusterRef;
 import io.kvorum.operator.shared.objects.Defaults;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -25,14 +20,12 @@ import java.util.stream.Collectors;
 public final class RolloutCoordinator {
   private final Installation installation;
   private final ClusterRef target;
-  private final Writes writes;
   private StagedImageRollout.Choice choice;
   private int otherRollouts;
 
-  public RolloutCoordinator(Installation installation, ClusterRef target, Writes writes) {
+  public RolloutCoordinator(Installation installation, ClusterRef target) {
     this.installation = installation;
     this.target = target;
-    this.writes = writes;
   }
 
   /** Chooses the image and counts the other rolling updates, at the start of a reconcile. */
@@ -62,23 +55,8 @@ public final class RolloutCoordinator {
     return choice.waitReason();
   }
 
-  public String templateHash(KvorumCluster cluster, Pod pod) {
-    return TemplateHash.normalized(ClusterKeys.TEMPLATE_HASH.text(pod), cluster, defaults());
-  }
-
   public int otherRollouts() {
     return otherRollouts;
-  }
-
-  /** Pods of earlier releases do not record their image, but the template hash implies it. */
-  public void rememberImages(KvorumCluster cluster, List<Pod> pods) {
-    String template = TemplateHash.of(cluster, defaults());
-    pods.stream()
-        .filter(pod ->
-            ClusterKeys.IMAGE.text(pod).isEmpty() && templateHash(cluster, pod).equals(template))
-        .forEach(pod ->
-            writes.annotate(
-                pod, Map.of(ClusterKeys.IMAGE.name(), MemberPod.image(cluster, defaults()))));
   }
 
   /**

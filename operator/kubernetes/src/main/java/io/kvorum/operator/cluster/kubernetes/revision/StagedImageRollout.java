@@ -76,7 +76,6 @@ public record StagedImageRollout(
                 .map(StagedImageRollout::image)
                 .filter(image -> image.contains(":"))
                 .findFirst())
-        .or(() -> UnrecordedRevision.lastImage(members))
         .filter(image ->
             !MemberPod.image(cluster, configured.withImage(image))
                 .equals(MemberPod.image(cluster, configured)));
@@ -90,9 +89,7 @@ public record StagedImageRollout(
    */
   Choice choose(KvorumCluster cluster, String previous, List<Pod> own) {
     KvorumClusterStatus status = cluster.known();
-    boolean begun =
-        TemplateHash.normalized(status.targetHash(), cluster, configured)
-            .equals(TemplateHash.of(cluster, configured));
+    boolean begun = status.targetHash().equals(TemplateHash.of(cluster, configured));
     boolean unavailable =
         own.stream()
             .anyMatch(pod ->
@@ -185,7 +182,7 @@ public record StagedImageRollout(
     return cluster.getMetadata().getNamespace() + "/" + cluster.getMetadata().getName();
   }
 
-  /** Returns the image that the operator asked for; pods of earlier releases do not record it. */
+  /** Returns the image that the operator asked for, or else that of the pod's container. */
   public static String image(Pod pod) {
     String requested = ClusterKeys.IMAGE.text(pod);
     if (!requested.isEmpty()) {

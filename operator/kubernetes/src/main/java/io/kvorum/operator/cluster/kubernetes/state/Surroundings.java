@@ -59,10 +59,6 @@ public final class Surroundings {
   private Surroundings() {}
 
   public static PodState pod(Pod pod) {
-    return pod(pod, ClusterKeys.TEMPLATE_HASH.text(pod));
-  }
-
-  public static PodState pod(Pod pod, String templateHash) {
     ContainerStatus container =
         pod.getStatus() == null
             ? null
@@ -73,7 +69,7 @@ public final class Surroundings {
         pod.getMetadata().getLabels().getOrDefault(ClusterKeys.MEMBER.name(), pod.getMetadata().getName()),
         pod.getMetadata().getUid(),
         Instant.parse(pod.getMetadata().getCreationTimestamp()),
-        templateHash,
+        ClusterKeys.TEMPLATE_HASH.text(pod),
         ClusterKeys.VERSION.text(pod),
         holds(pod, "Ready"),
         running,

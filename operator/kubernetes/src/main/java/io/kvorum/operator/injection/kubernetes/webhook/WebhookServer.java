@@ -28,7 +28,7 @@ public final class WebhookServer implements AutoCloseable {
   /** Path of the reviews. */
   public static final String PATH = "/inject";
 
-  /** Path of the reviews of workloads. An operator before 0.7.0 would take them for pods, but does not serve it. */
+  /** Path of the reviews of workloads. */
   private static final String WORKLOADS_PATH = "/workloads";
 
   private static final Logger LOG = Logger.getLogger(WebhookServer.class.getName());

@@ -51,7 +51,7 @@ class NodePlacementTest {
     return Serialization.unmarshal(
         """
         metadata: {name: c, namespace: ns, uid: u}
-        spec: {replicas: 3, version: 0.5.0, storage: {size: 1Gi}, podTemplate: {%s}}
+        spec: {replicas: 3, version: 0.9.0, storage: {size: 1Gi}, podTemplate: {%s}}
         status: {%s}
         """
             .formatted(podTemplate, status),

@@ -25,14 +25,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Builds pods and files from the record of the revision that served, and finds a missing one. */
+/** Builds pods and files from the record of the revision that served. */
 class ServedRevisionTest {
   private static final Defaults DEFAULTS = new Defaults("registry:5000/kvorum", "cluster.local");
   private static final MemberConfig.Beginning BEGINNING =
       new MemberConfig.Beginning(StartMode.EXISTING, "token", List.of("kv-4=https://kv-4:2380"));
   private static final String GOOD =
       """
-      version: 0.5.0, quotaBytes: 100000000, autoCompaction: {mode: Periodic, retention: 1h},
+      version: 0.9.0, quotaBytes: 100000000, autoCompaction: {mode: Periodic, retention: 1h},
       heartbeatInterval: 200ms, electionTimeout: 2s, jvmOptions: [-Xss1m],
       config: {log-level: warn, max-request-bytes: "2097152", cors: "it's"},
       resources: {requests: {cpu: 0.5, memory: 1Gi}},
@@ -42,7 +42,7 @@ class ServedRevisionTest {
       """;
   private static final String BAD =
       """
-      version: 0.5.99, image: {repository: typo}, jvmOptions: [-Xwrong], config: {log-level: loud},
+      version: 0.9.99, image: {repository: typo}, jvmOptions: [-Xwrong], config: {log-level: loud},
       resources: {requests: {cpu: 900}}, podTemplate: {labels: {team: b}, nodeSelector: {a: b}}\
       """;
 
@@ -93,9 +93,9 @@ class ServedRevisionTest {
     Defaults defaults = new Defaults("typo", "cluster.local", Map.of(), List.of("old"), false, "");
     Effective served =
         RevisionRecord.forClients(
-            recorded("version: 0.5.99, image: {pullSecrets: [new]}"), defaults);
+            recorded("version: 0.9.99, image: {pullSecrets: [new]}"), defaults);
     assertThat(Images.ofAgents(served.cluster(), served.defaults()))
-        .isEqualTo("registry:5000/kvorum:0.5.0");
+        .isEqualTo("registry:5000/kvorum:0.9.0");
     assertThat(Images.pullSecrets(served.cluster().getSpec().image(), served.defaults()))
         .extracting(LocalObjectReference::getName)
         .containsExactly("old", "new");
@@ -103,9 +103,9 @@ class ServedRevisionTest {
 
   @Test
   void everyPodKeepsThePullSecretsThatServedUntilAnotherImageIsProven() {
-    KvorumCluster first = cluster("version: 0.5.0, image: {pullSecrets: [good]}");
-    KvorumCluster typo = cluster("version: 0.5.0, image: {pullSecrets: [typo]}");
-    KvorumCluster next = cluster("version: 0.5.1, image: {pullSecrets: [new]}");
+    KvorumCluster first = cluster("version: 0.9.0, image: {pullSecrets: [good]}");
+    KvorumCluster typo = cluster("version: 0.9.0, image: {pullSecrets: [typo]}");
+    KvorumCluster next = cluster("version: 0.9.1, image: {pullSecrets: [new]}");
     RevisionRecord proven =
         RevisionRecord.first(first, Revision.of(first, DEFAULTS))
             .notingPullSecrets(DEFAULTS)
@@ -181,8 +181,8 @@ class ServedRevisionTest {
         "[",
         "{}",
         "{\"served\":{}}",
-        "{\"served\":{\"spec\":{\"version\":\"0.5.0\"}}}",
-        "{\"served\":{\"image\":\"a:1\",\"spec\":{\"version\":\"0.5.0\",\"resources\":7}}}"
+        "{\"served\":{\"spec\":{\"version\":\"0.9.0\"}}}",
+        "{\"served\":{\"image\":\"a:1\",\"spec\":{\"version\":\"0.9.0\",\"resources\":7}}}"
       })
   void aDamagedRecordCountsAsAbsent(String text) {
     good.getMetadata().setAnnotations(Map.of(ClusterKeys.SERVED_REVISION.name(), text));
@@ -190,39 +190,14 @@ class ServedRevisionTest {
   }
 
   @Test
-  void withoutARecordAReadyPodShowsWhatServed() {
-    Pod running =
-        pod(new Effective(good, DEFAULTS))
-            .edit()
-            .withNewStatus()
-            .addNewCondition()
-            .withType("Ready")
-            .withStatus("True")
-            .endCondition()
-            .endStatus()
-            .build();
-    for (String spec : List.of(BAD, GOOD.replace("0.5.0", "0.5.99"))) {
-      KvorumCluster bad = cluster(spec);
-      Effective served =
-          new UnrecordedRevision(bad, DEFAULTS, _ -> file(good))
-              .find(List.of(member), List.of(running))
-              .orElseThrow()
-              .applyTo(bad, DEFAULTS);
-      assertThat(pod(served).getSpec()).isEqualTo(running.getSpec());
-      assertThat(file(served.cluster())).isEqualTo(file(good));
-    }
-  }
-
-  @Test
-  void withoutARecordAndAPodTheLastImageShowsWhatServed() {
-    String image = "old/kvorum:0.4.0@sha256:12";
-    member.getMetadata().setAnnotations(Map.of(ClusterKeys.LAST_IMAGE.name(), image));
-    KvorumCluster bad = cluster("version: 0.4.9");
-    Effective served =
-        new UnrecordedRevision(bad, DEFAULTS, _ -> "")
-            .find(List.of(member), List.of())
-            .orElseThrow()
-            .applyTo(bad, DEFAULTS);
-    assertThat(MemberPod.image(served.cluster(), served.defaults())).isEqualTo(image);
+  void noMemberStartsWithARevisionWhoseVersionIsTooOld() {
+    KvorumCluster old = cluster("version: 0.5.0");
+    String stored = RevisionRecord.first(old, Revision.of(old, DEFAULTS)).text();
+    KvorumCluster raised = cluster("version: 0.9.0");
+    raised.getMetadata().setAnnotations(Map.of(ClusterKeys.SERVED_REVISION.name(), stored));
+    member.getMetadata().setAnnotations(Map.of(ClusterKeys.SERVED_REVISION.name(), stored));
+    assertThat(KubernetesRevisions.stored(raised, List.of(member))).isEmpty();
+    assertThat(RevisionRecord.forClients(raised, DEFAULTS).cluster().acceptedVersion())
+        .isEqualTo("0.9.0");
   }
 }

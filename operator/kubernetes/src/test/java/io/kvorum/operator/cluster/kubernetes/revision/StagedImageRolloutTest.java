@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.cluster.member.Revision;
+import io.kvorum.operator.cluster.member.RevisionRecord;
 import io.kvorum.operator.cluster.member.TemplateHash;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumClusterStatus;
 import io.kvorum.operator.crd.KvorumMember;
+import io.kvorum.operator.shared.keys.ClusterKeys;
 import io.kvorum.operator.shared.objects.Defaults;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -33,11 +36,11 @@ class StagedImageRolloutTest {
                 + name
                 + ", namespace: shop, uid: "
                 + name
-                + "}, spec: {version: 0.1.0, replicas: 1, storage: {size: 1Gi}}}",
+                + "}, spec: {version: 0.8.0, replicas: 1, storage: {size: 1Gi}}}",
             KvorumCluster.class));
     status(name, "Running", OLD);
-    member(name, "old/kvorum:0.1.0");
-    pod(name, "old/kvorum:0.1.0", "ready");
+    member(name, "old/kvorum:0.8.0");
+    pod(name, "old/kvorum:0.8.0", "ready");
   }
 
   private void status(String name, String phase, Defaults target) {
@@ -54,15 +57,15 @@ class StagedImageRolloutTest {
   }
 
   private void member(String name, String lastServedWith) {
-    members.put(
-        name,
-        Serialization.unmarshal(
-            "---\n{apiVersion: kvorum.io/v1alpha1, kind: KvorumMember, metadata: {name: "
-                + name
-                + "-0, annotations: {kvorum.io/last-image: '"
-                + lastServedWith
-                + "'}}}",
-            KvorumMember.class));
+    KvorumCluster cluster = clusters.get(name);
+    Revision served = Revision.of(cluster, OLD.withImage(lastServedWith));
+    KvorumMember member = new KvorumMember();
+    member
+        .getMetadata()
+        .setAnnotations(
+            Map.of(
+                ClusterKeys.SERVED_REVISION.name(), RevisionRecord.first(cluster, served).text()));
+    members.put(name, member);
   }
 
   private void pod(String name, String image, String state) {
@@ -120,16 +123,16 @@ class StagedImageRolloutTest {
         .isEqualTo(
             new StagedImageRollout.Choice(
                 OLD,
-                "the members keep old/kvorum:0.1.0; shop/a is the first to run"
-                    + " new/kvorum:0.1.0, and does not serve with it yet"));
+                "the members keep old/kvorum:0.8.0; shop/a is the first to run"
+                    + " new/kvorum:0.8.0, and does not serve with it yet"));
   }
 
   @Test
   void aPolicyThatRewritesImagesMakesNoClusterWait() {
     for (String name : List.of("a", "b")) {
       cluster(name);
-      pod(name, "mirror/kvorum:0.1.0", "ready");
-      pods.get(name).getMetadata().setAnnotations(Map.of("kvorum.io/image", "old/kvorum:0.1.0"));
+      pod(name, "mirror/kvorum:0.8.0", "ready");
+      pods.get(name).getMetadata().setAnnotations(Map.of("kvorum.io/image", "old/kvorum:0.8.0"));
       status(name, "Running", NEW);
     }
     assertThat(choice("a", OLD)).isEqualTo(new StagedImageRollout.Choice(OLD, ""));
@@ -137,7 +140,7 @@ class StagedImageRolloutTest {
 
     status("b", "Running", OLD);
     assertThat(choice("b", NEW).defaults()).as("it keeps what was asked for").isEqualTo(OLD);
-    pods.get("a").getMetadata().setAnnotations(Map.of("kvorum.io/image", "new/kvorum:0.1.0"));
+    pods.get("a").getMetadata().setAnnotations(Map.of("kvorum.io/image", "new/kvorum:0.8.0"));
     assertThat(choice("b", NEW)).isEqualTo(new StagedImageRollout.Choice(NEW, ""));
   }
 
@@ -157,7 +160,7 @@ class StagedImageRolloutTest {
     assertThat(on(NEW))
         .as("its old pod is gone and the new one not there yet")
         .containsExactly("a");
-    pod("a", "new/kvorum:0.1.0", "no image");
+    pod("a", "new/kvorum:0.8.0", "no image");
     status("a", "QuorumLost", NEW);
     assertThat(on(NEW)).as("it cannot pull").containsExactly("a");
     pods.remove("b");
@@ -176,7 +179,7 @@ class StagedImageRolloutTest {
     for (char name = 'a'; name <= 'j'; name++) {
       cluster(String.valueOf(name));
     }
-    pod("a", "new/kvorum:0.1.0", "ready");
+    pod("a", "new/kvorum:0.8.0", "ready");
     status("a", "Running", NEW);
     assertThat(on(NEW)).containsExactly("a", "b", "c", "d", "e", "f");
     clusters
@@ -191,7 +194,7 @@ class StagedImageRolloutTest {
   @Test
   void whoseOldImageIsGoneWaitsForNobody() {
     List.of("a", "b").forEach(this::cluster);
-    pod("b", "old/kvorum:0.1.0", "no image");
+    pod("b", "old/kvorum:0.8.0", "no image");
     assertThat(choice("b", NEW).defaults()).isEqualTo(NEW);
   }
 
@@ -202,7 +205,7 @@ class StagedImageRolloutTest {
         new Defaults(
             "old/kvorum",
             "cluster.local",
-            Map.of("0.1.0", "sha256:12", "0.2.0", "sha256:13"),
+            Map.of("0.8.0", "sha256:12", "0.9.0", "sha256:13"),
             List.of("pull"),
             true,
             "arm64");
@@ -213,11 +216,11 @@ class StagedImageRolloutTest {
             new Defaults(
                 "old/kvorum",
                 "cluster.local",
-                Map.of("0.2.0", "sha256:13"),
+                Map.of("0.9.0", "sha256:13"),
                 List.of("pull"),
                 true,
                 "arm64"));
-    pod("b", "old/kvorum:0.1.0@sha256:12", "ready");
+    pod("b", "old/kvorum:0.8.0@sha256:12", "ready");
     assertThat(choice("b", pinned)).isEqualTo(new StagedImageRollout.Choice(pinned, ""));
   }
 }
