@@ -11,7 +11,7 @@ store:
 #   bootstrap   It creates a new cluster, if all other members run with empty volumes too.
 #   refuse      It does not start.
 #   join        It joins the running cluster, after `etcdctl member add`.
-#   auto        bootstrap for a new cluster, and refuse after an upgrade has found a complete one.
+#   auto        It creates a new cluster only until the release has had a ready member.
 emptyVolume: auto
 
 # How long a member may take to start, including the conversion of etcd's data.

@@ -29,6 +29,11 @@ renders() { # text settings...
 		wrong "${*:2} does not render '$1': $(head -n 5 "$t/out")"
 	fi
 }
+lacks() { # text settings...
+	if ! render "${@:2}" >"$t/out" 2>&1 || grep -qF -- "$1" "$t/out"; then
+		wrong "${*:2} fails or renders '$1': $(head -n 5 "$t/out")"
+	fi
+}
 refuses() { # reason settings...
 	if render "${@:2}" >"$t/out" 2>&1 || ! grep -qF -- "$1" "$t/out"; then
 		wrong "${*:2} is not refused with '$1': $(head -n 5 "$t/out")"
@@ -87,8 +92,20 @@ refuses "but the PVCs are" "${stopped[@]}" --set etcd.replicaCount=5
 refuses "would start an empty cluster" "${stopped[@]}" --set etcd.nameOverride=other
 renders "empty-volume: bootstrap" "${stopped[@]}" --set etcd.nameOverride=other,etcd.emptyVolume=bootstrap
 
-# Without access to the cluster the mode stays bootstrap, so the members must protect themselves.
+# Plain helm template gives no hooks and the mode stays bootstrap, so the members must protect themselves.
 renders 'ETCD_INITIAL_CLUSTER_WAIT_FOR_ALL: "true"'
+lacks helm.sh/hook
+
+# Helm and Argo CD record that the cluster exists. Only a new release without PVCs forgets that.
+connected=(--api-versions batch/v1/Job)
+founded=(--set global.cluster.ConfigMap.shop-etcd-founded.data.ETCD_INITIAL_CLUSTER_STATE=existing)
+golden installed "${connected[@]}" --set etcd.auth.rbac.rootPassword=given,etcd.networkPolicy.enabled=true
+renders "helm.sh/hook: pre-install" "${connected[@]}" "${founded[@]}"
+renders "empty-volume: refuse" "${connected[@]}" "${founded[@]}" --is-upgrade
+renders "empty-volume: refuse" "${connected[@]}" "${founded[@]}" -f volumes.yaml
+renders "ETCD_INITIAL_CLUSTER_STATE: new" "${connected[@]}" "${founded[@]}" --is-upgrade --set etcd.emptyVolume=bootstrap
+lacks helm.sh/hook "${connected[@]}" "${founded[@]}" --is-upgrade
+lacks helm.sh/hook "${connected[@]}" --set etcd.persistence.enabled=false,etcd.replicaCount=1
 
 # Later upgrades
 own=("${running[@]}" --set-string "$live.spec.selector.matchLabels.kvorum\.io/members=3")

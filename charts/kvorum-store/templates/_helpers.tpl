@@ -118,3 +118,31 @@ annotations: {{- include "kvorum-store.merged" (list $root .annotations $root.Va
 {{- if not $context.seLinuxOptions }}{{ $context = omit $context "seLinuxOptions" }}{{ end -}}
 {{- toYaml $context -}}
 {{- end }}
+
+{{/* The fields that the specs of all pods have. */}}
+{{- define "kvorum-store.podDefaults" -}}
+{{- $v := .Values -}}
+serviceAccountName: {{ include "kvorum-store.serviceAccount" . | quote }}
+automountServiceAccountToken: {{ $v.automountServiceAccountToken | default false }}
+# A Service with the name etcd would add ETCD_* variables.
+enableServiceLinks: false
+{{- with concat (($v.global).imagePullSecrets | default list) ($v.image.pullSecrets | default list) | uniq }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ if kindIs "string" . }}{{ tpl . $ | quote }}{{ else }}{{ tpl .name $ | quote }}{{ end }}
+  {{- end }}
+{{- end }}
+{{- if $v.podSecurityContext.enabled }}
+securityContext: {{- include "kvorum-store.securityContext" (list . $v.podSecurityContext) | nindent 2 }}
+{{- end }}
+{{- end }}
+
+{{/* The fields that all containers of the store's image have. */}}
+{{- define "kvorum-store.containerDefaults" -}}
+{{- $v := .Values -}}
+image: {{ include "kvorum-store.image" . | quote }}
+imagePullPolicy: {{ $v.image.pullPolicy }}
+{{- if $v.containerSecurityContext.enabled }}
+securityContext: {{- include "kvorum-store.securityContext" (list . $v.containerSecurityContext) | nindent 2 }}
+{{- end }}
+{{- end }}

@@ -4,16 +4,8 @@ no member: a rolling update while one member is being replaced would lose the qu
 */ -}}
 {{- $fullname := include "kvorum-store.fullname" . -}}
 {{- $name := include "kvorum-store.suffixed" (list . "bootstrap") -}}
-{{- $mode := .Values.emptyVolume | default "auto" -}}
-{{- if eq $mode "auto" -}}
-  {{- $live := include "kvorum-store.lookup" (list . "apps/v1" "StatefulSet" $fullname) | fromJson -}}
-  {{- $before := include "kvorum-store.lookup" (list . "v1" "ConfigMap" $name) | fromJson | dig "metadata" "annotations" "kvorum.io/empty-volume" "" -}}
-  {{- $volume := include "kvorum-store.lookup" (list . "v1" "PersistentVolumeClaim" (printf "data-%s-0" $fullname)) | fromJson -}}
-  {{- $allReady := eq (dig "status" "readyReplicas" 0 $live | int) (int .Values.replicaCount) -}}
-  {{- $moved := and .Release.IsUpgrade $volume (not $before) -}}
-  {{- $mode = "bootstrap" -}}
-  {{- if and .Values.persistence.enabled (or $allReady $moved (has $before (list "refuse" "join"))) }}{{ $mode = "refuse" }}{{ end -}}
-{{- end -}}
+{{- $mode := include "kvorum-store.emptyVolume" . -}}
+{{- $awaitsFounding := include "kvorum-store.awaitsFounding" . -}}
 {{- /* A member without data does not start unless its name is in the list. */ -}}
 {{- $prefix := eq $mode "refuse" | ternary "empty-volume-refused" $fullname -}}
 {{- $members := list -}}
@@ -25,5 +17,14 @@ kind: ConfigMap
 metadata: {{- include "kvorum-store.metadata" (dict "root" . "name" $name "annotations" (dict "kvorum.io/empty-volume" $mode)) | nindent 2 }}
 data:
   ETCD_INITIAL_CLUSTER: {{ join "," $members | quote }}
+  {{- /* Without this key the state is "new", until the hooks have created their ConfigMap. */}}
+  {{- if not $awaitsFounding }}
   ETCD_INITIAL_CLUSTER_STATE: {{ eq $mode "join" | ternary "existing" "new" }}
+  {{- end }}
   ETCD_INITIAL_CLUSTER_WAIT_FOR_ALL: "true"
+{{- if $awaitsFounding }}
+{{- if include "kvorum-store.lookup" (list . "v1" "ConfigMap" (include "kvorum-store.suffixed" (list . "founded"))) | fromJson }}
+{{- include "kvorum-store.forgetFounding" . }}
+{{- end }}
+{{- include "kvorum-store.foundingHooks" . }}
+{{- end }}

@@ -51,4 +51,16 @@ spec:
     {{- else }}
     - {}
     {{- end }}
+{{- if include "kvorum-store.awaitsFounding" . }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {{- include "kvorum-store.foundingHook" (list . 1000) | nindent 2 }}
+spec:
+  podSelector:
+    matchLabels: {{- include "kvorum-store.waitingLabels" . | nindent 6 }}
+  policyTypes: [Egress]
+  egress:
+    - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
+{{- end }}
 {{- end }}

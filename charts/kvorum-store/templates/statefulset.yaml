@@ -35,19 +35,7 @@ spec:
       {{- $checksum := dict "kvorum.io/secrets-checksum" (sha256sum $secrets | trunc 4) }}
       annotations: {{- include "kvorum-store.merged" (list . $checksum $v.podAnnotations (and $v.metrics.enabled $v.metrics.podAnnotations)) | nindent 8 }}
     spec:
-      serviceAccountName: {{ include "kvorum-store.serviceAccount" . | quote }}
-      automountServiceAccountToken: {{ $v.automountServiceAccountToken | default false }}
-      # A Service with the name etcd would add ETCD_* variables.
-      enableServiceLinks: false
-      {{- with concat (($v.global).imagePullSecrets | default list) ($v.image.pullSecrets | default list) | uniq }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ if kindIs "string" . }}{{ tpl . $ | quote }}{{ else }}{{ tpl .name $ | quote }}{{ end }}
-        {{- end }}
-      {{- end }}
-      {{- if $v.podSecurityContext.enabled }}
-      securityContext: {{- include "kvorum-store.securityContext" (list . $v.podSecurityContext) | nindent 8 }}
-      {{- end }}
+      {{- include "kvorum-store.podDefaults" . | nindent 6 }}
       {{- range $field := list "affinity" "nodeSelector" "tolerations" "topologySpreadConstraints" "priorityClassName" "runtimeClassName" "schedulerName" "hostAliases" "shareProcessNamespace" "terminationGracePeriodSeconds" "initContainers" }}
       {{- with get $v $field }}
       {{ $field }}: {{- include "kvorum-store.render" (list $ .) | nindent 8 }}
@@ -65,11 +53,7 @@ spec:
       {{- end }}
       containers:
         - name: etcd
-          image: {{ include "kvorum-store.image" . | quote }}
-          imagePullPolicy: {{ $v.image.pullPolicy }}
-          {{- if $v.containerSecurityContext.enabled }}
-          securityContext: {{- include "kvorum-store.securityContext" (list . $v.containerSecurityContext) | nindent 12 }}
-          {{- end }}
+          {{- include "kvorum-store.containerDefaults" . | nindent 10 }}
           env:
             - name: MY_POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
@@ -92,6 +76,7 @@ spec:
             {{- with $v.extraEnvVarsSecret }}
             - secretRef: {name: {{ tpl . $ | quote }}}
             {{- end }}
+            - configMapRef: {name: {{ include "kvorum-store.suffixed" (list . "founded") }}, optional: true}
             - configMapRef: {name: {{ include "kvorum-store.suffixed" (list . "bootstrap") }}}
           ports:
             - {name: client, containerPort: {{ $v.containerPorts.client }}}

@@ -292,6 +292,7 @@ spec:
               value: warn
           envFrom:
             - configMapRef: {name: "options"}
+            - configMapRef: {name: shop-etcd-founded, optional: true}
             - configMapRef: {name: shop-etcd-bootstrap}
           ports:
             - {name: client, containerPort: 2379}

@@ -242,6 +242,7 @@ spec:
             - name: KVORUM_AUTH_ROOT_PASSWORD_FILE
               value: "/opt/bitnami/etcd/secrets/etcd-root-password"
           envFrom:
+            - configMapRef: {name: shop-etcd-founded, optional: true}
             - configMapRef: {name: shop-etcd-bootstrap}
           ports:
             - {name: client, containerPort: 2379}

@@ -30,6 +30,8 @@ var scenarios = []scenario{
 		shows: "Plain pods without the operator survive a rolling replacement under load, and a power failure of the leader's node."},
 	{name: "store-chart", nodes: 1, run: storeChart,
 		shows: "The chart without the operator installs with mTLS, refuses another size, survives a rolling update under load, and founds no second cluster on lost volumes."},
+	{name: "store-chart-lost", nodes: 1, run: storeChartLost,
+		shows: "A release of that chart that loses its only volume stays down, also after an upgrade. Only an explicit value or a new release starts empty."},
 	{name: "store-chart-move", nodes: 1, run: storeChartMove,
 		shows: "A bundled etcd moves to that chart with its ids, revision, hash, users and lease. A member that loses its PVC is replaced."},
 	{name: "install-operator", nodes: 1, run: installOperator,

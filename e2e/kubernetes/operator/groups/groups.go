@@ -37,7 +37,7 @@ func All() []Group {
 			{{"install-operator", "unproven-change"}},
 		}},
 		{"without-operator", 3, 360 * time.Second, [][][]string{
-			{{"pod", "store-chart"}, {"store-chart-move"}},
+			{{"pod", "store-chart"}, {"store-chart-move"}, {"store-chart-lost"}},
 			{{"members"}},
 		}},
 		{"maintenance", 1, 420 * time.Second, [][][]string{

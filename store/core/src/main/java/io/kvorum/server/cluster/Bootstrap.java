@@ -108,7 +108,9 @@ public final class Bootstrap {
         directory
             .ask(flags.otherPeerUrls(), JOIN_MILLIS)
             .orElseThrow(
-                () -> new BootstrapException("cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs"));
+                () -> new BootstrapException("cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs."
+                    + " This member has no data, and --initial-cluster-state=existing lets it only join a running cluster. Mount its volume, start the other members,"
+                    + " or restore a backup"));
     List<Member> members = answer.getMembersList().stream().map(Member::of).toList();
     String prefix = "error validating peerURLs " + flags.initialClusterText() + ": ";
     if (members.size() != flags.initialCluster().size()) {

@@ -136,6 +136,7 @@ final class CommandDispatcher {
       case "completion" -> completion(rest);
       case "agent" -> agent(rest);
       case "idle" -> idle();
+      case "await-name" -> NameWait.run(rest, shell.err());
       // The launcher runs these two where the operator's libraries are installed.
       case "up", "console" ->
           fail(
