@@ -187,7 +187,7 @@ class Migration:
         self.from_snapshot(self.kvorum, "import")
 
     def mirrored(self) -> None:
-        imported = self.new.create(self.kvorum, "import", "--bump-revision=0", "-w", "json", self.save(self.old))
+        imported = self.new.create(self.kvorum, "import", "-w", "json", self.save(self.old))
         self.new.start(self.kvorum)
         mirror = self.mirror_command(self.old, self.new, "--from-revision", str(json.loads(imported)["revision"]))
         self.start_mirror(mirror)

@@ -47,7 +47,7 @@ func (t *tools) mirrored(source *local.Cluster) error {
 		return err
 	}
 	defer endLease()
-	target, err := t.restored(t.server, "mirrored", file, 1, keepRevisions)
+	target, err := t.restored(t.server, "mirrored", file, 1)
 	if err != nil {
 		return err
 	}

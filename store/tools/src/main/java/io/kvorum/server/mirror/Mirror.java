@@ -8,8 +8,6 @@ import io.kvorum.client.Calls;
 import io.kvorum.client.EtcdError;
 import io.kvorum.client.WatchEnd;
 import io.kvorum.kubernetes.StoredObject;
-import io.kvorum.protocol.etcdserverpb.HashKVRequest;
-import io.kvorum.protocol.etcdserverpb.HashKVResponse;
 import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.protocol.etcdserverpb.RangeResponse;
 import io.kvorum.protocol.etcdserverpb.ResponseHeader;
@@ -17,6 +15,7 @@ import io.kvorum.protocol.etcdserverpb.WatchCreateRequest;
 import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.protocol.mvccpb.KeyValue;
+import io.kvorum.server.apply.RevisionSkip;
 import io.kvorum.server.cli.KeyRange;
 import io.kvorum.server.cli.KeyReader;
 import io.kvorum.server.quota.PrefixText;
@@ -111,7 +110,6 @@ final class Mirror {
     position = destination.position();
     if (position == null) {
       position = begin(from, look);
-      commit(position);
       began = true;
     } else if (!position.mayCover(span)) {
       throw new GapException("the position in the destination belongs to another --prefix, so existing keys would be left out; "
@@ -119,9 +117,20 @@ final class Mirror {
     } else {
       check(position, look.getHeader().getClusterId());
     }
-    checkNoLoop();
     reached = position.revision();
     leases.adopt(position, span);
+    if (began) {
+      if (from > 0) {
+        compareSnapshot();
+      }
+      commit(position);
+    }
+    checkNoLoop();
+    // A cluster that has skipped revisions is so far ahead that those of the source mean nothing there.
+    if (destination.positionRevision() - sourceRevision < RevisionSkip.MARGIN) {
+      err.println("mirror: warning: the destination may use the source's revisions for other writes, so a client that switches must list its keys again; a resumed watch would silently miss events."
+          + " To avoid that, begin with kvorum import and --from-revision, or use --exact or a standby (--standby-of).");
+    }
     batch.seenObjects = KeyReader.findsObjects(other::kv, span, pair -> StoredObject.isObject(pair.getValue()));
     if (position.copying()) {
       copy();
@@ -180,16 +189,35 @@ final class Mirror {
 
   /** The position says only what the mirror wrote, and not what others have done to the destination since. */
   private void compareKeys() throws IOException, InterruptedException, GapException {
+    compare(false, "start again with an empty destination and no position key, or repair it with kvorum undo --from-endpoints");
+  }
+
+  /** An import keeps each key's revisions, also if its cluster skips ahead. So equal keys prove that nothing has written them since. */
+  private void compareSnapshot() throws IOException, InterruptedException, GapException {
+    try {
+      compare(true, "it was changed since the import, or imported from a snapshot of another revision. Import it again, and pass the revision that the import prints");
+    } catch (Remote.RefusedException refused) {
+      if (refused.is(EtcdError.COMPACTED)) {
+        throw new GapException("the source has compacted revision " + reached + ", so the changes since then are lost; import a newer snapshot");
+      }
+      throw refused;
+    }
+  }
+
+  private void compare(boolean withRevisions, String advice) throws IOException, InterruptedException, GapException {
     KeyReader wanted = new KeyReader(source::kv, span, reached);
     KeyReader copied = new KeyReader(other::kv, span, 0);
     for (KeyValue here = next(wanted), there = next(copied); here != null || there != null; here = next(wanted), there = next(copied)) {
-      boolean same = here != null && there != null && here.getKey().equals(there.getKey()) && here.getValue().equals(there.getValue());
-      if (!same || (there.getLease() != here.getLease() && there.getLease() != leases.forKey(here.getLease()))) {
-        throw new GapException("the destination differs from revision " + reached + " of the source at or before the key " + PrefixText.of((here == null ? there : here).getKey())
-            + "; start again with an empty destination and no position key, or repair it with kvorum undo --from-endpoints");
+      if (here == null || there == null || !(withRevisions ? here.equals(there) : isCopy(here, there))) {
+        throw new GapException("the destination differs from revision " + reached + " of the source at or before the key " + PrefixText.of((here == null ? there : here).getKey()) + "; " + advice);
       }
       tell("comparing");
     }
+  }
+
+  private boolean isCopy(KeyValue here, KeyValue there) throws IOException, InterruptedException {
+    boolean same = here.getKey().equals(there.getKey()) && here.getValue().equals(there.getValue());
+    return same && (there.getLease() == here.getLease() || there.getLease() == leases.forKey(here.getLease()));
   }
 
   private KeyValue next(KeyReader keys) throws IOException, InterruptedException, GapException {
@@ -202,11 +230,9 @@ final class Mirror {
   private Position begin(long from, RangeResponse look) throws IOException, InterruptedException, GapException {
     long cluster = look.getHeader().getClusterId();
     if (from > 0) {
-      long revision = other.kv(kv -> kv.range(RangeRequest.newBuilder().setKey(destination.positionKey()).build())).getHeader().getRevision();
-      if (revision != from) {
-        throw new GapException("the destination is at revision " + revision + ", not " + from + ": it was changed since the import, or imported from another snapshot or without --bump-revision=0");
+      if (from > sourceRevision) {
+        throw new GapException("the source is only at revision " + sourceRevision + "; give --from-revision the revision that the import has printed, and not that of the running destination");
       }
-      compareAt(from);
       return Position.following(cluster, from);
     }
     long keys = destination.count(span);
@@ -215,18 +241,6 @@ final class Mirror {
     }
     err.println("mirror: copying " + look.getCount() + " keys as of revision " + sourceRevision);
     return Position.copy(cluster, sourceRevision, span.key());
-  }
-
-  /** The destination must be the source as it was then. Not when one was compacted further than the other: their hashes then leave out different rows. */
-  private void compareAt(long revision) throws IOException, InterruptedException, GapException {
-    HashKVRequest request = HashKVRequest.newBuilder().setRevision(revision).build();
-    HashKVResponse here = source.maintenance(stub -> stub.hashKV(request));
-    HashKVResponse there = other.maintenance(stub -> stub.hashKV(request));
-    if (here.getCompactRevision() != there.getCompactRevision()) {
-      err.println("mirror: warning: the contents at revision " + revision + " cannot be compared, because the clusters were compacted at different revisions");
-    } else if (here.getHash() != there.getHash()) {
-      throw new GapException("the destination's content differs from the source's at revision " + revision);
-    }
   }
 
   private void check(Position position, long cluster) throws GapException {

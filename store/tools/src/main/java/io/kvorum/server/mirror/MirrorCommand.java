@@ -114,10 +114,6 @@ public final class MirrorCommand implements Callable<Integer> {
     if (exact) {
       return exact(from, to);
     }
-    err.println(
-        "mirror: warning: the destination's revisions will differ from the source's, so a client"
-            + " that switches must list its keys again; a resumed watch would silently miss events."
-            + " To keep the revisions, use --exact or a standby (--standby-of).");
     try (Remote reading = new Remote("source", from.cluster(), from.limits(), err);
         Remote writing = new Remote("destination", to.cluster(), to.limits(), err)) {
       Mirror mirror =

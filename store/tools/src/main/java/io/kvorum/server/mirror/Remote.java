@@ -80,11 +80,6 @@ final class Remote implements AutoCloseable {
     return answered(on -> call.apply(LeaseGrpc.newBlockingStub(on).withDeadlineAfter(timeout)));
   }
 
-  /** Hashes, which may take long. */
-  <T> T maintenance(Function<MaintenanceGrpc.MaintenanceBlockingStub, T> call) throws IOException, InterruptedException {
-    return answered(on -> call.apply(MaintenanceGrpc.newBlockingStub(on).withDeadlineAfter(1, TimeUnit.HOURS)));
-  }
-
   /** Returns the id of the cluster whose standby this is, or 0. */
   long followedCluster() throws IOException, InterruptedException {
     try {

@@ -2,6 +2,7 @@ package io.kvorum.server.mirror;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.protocol.etcdserverpb.CompactionRequest;
@@ -32,6 +33,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -191,10 +193,8 @@ class MirrorTest {
     assertThat(err.toString(UTF_8)).contains("the destination mirrors cluster abc");
   }
 
-  /** Import a snapshot while writes go on, then take over what came after it; the lease's keys are known by it. */
-  @Test
-  void goes_on_behind_an_imported_snapshot() throws Exception {
-    fill();
+  /** Imports a snapshot of the source as the target, and returns its revision. */
+  private long importSnapshot(String... flags) throws Exception {
     Path file = temp.resolve("saved.db");
     try (OutputStream out = Files.newOutputStream(file)) {
       MaintenanceGrpc.newBlockingStub(source.channel)
@@ -208,17 +208,67 @@ class MirrorTest {
                 }
               });
     }
-    long saved = revision(source);
+    PrintStream nowhere = new PrintStream(OutputStream.nullOutputStream());
+    Stream<String> arguments = Stream.of(file.toString(), "--data-dir", temp.resolve("target").toString(), "--name", "m0");
+    assertThat(new CommandLine(new ImportCommand(nowhere, nowhere, Map.of())).execute(Stream.concat(arguments, Stream.of(flags)).toArray(String[]::new))).isZero();
+    target = new LoneMember(temp.resolve("target"));
+    return revision(source);
+  }
+
+  /** Import a snapshot while writes go on, then take over what came after it; the lease's keys are known by it. */
+  @Test
+  void goes_on_behind_an_imported_snapshot() throws Exception {
+    fill();
+    long saved = importSnapshot("--bump-revision=0");
     put("k001", "later", 0);
     put("k100", "later", 55);
-    PrintStream nowhere = new PrintStream(OutputStream.nullOutputStream());
-    assertThat(new CommandLine(new ImportCommand(nowhere, nowhere, Map.of())).execute(file.toString(), "--bump-revision=0", "--data-dir", temp.resolve("target").toString(), "--name", "m0")).isZero();
-    target = new LoneMember(temp.resolve("target"));
 
     assertThat(mirror("--until-caught-up", "--from-revision", Long.toString(saved + 1))).isEqualTo(1);
-    assertThat(err.toString(UTF_8)).contains("the destination is at revision " + saved + ", not " + (saved + 1));
+    assertThat(err.toString(UTF_8)).contains("the destination differs from revision " + (saved + 1) + " of the source at or before the key k001");
     assertThat(mirror("--until-caught-up", "--from-revision", Long.toString(saved))).as(err.toString(UTF_8)).isZero();
     assertThat(content(target)).isEqualTo(content(source)).contains("k001=later@0", "k100=later@55");
+    assertThat(err.toString(UTF_8)).contains("a resumed watch would silently miss events");
+  }
+
+  @Test
+  void after_a_default_import_no_revision_of_the_source_names_another_write() throws Exception {
+    fill();
+    long saved = importSnapshot();
+    put("k001", "later", 0);
+    put("k001", "latest", 0);
+
+    assertThat(mirror("--until-caught-up", "--from-revision", Long.toString(saved))).as(err.toString(UTF_8)).isZero();
+
+    assertThat(content(target)).isEqualTo(content(source)).contains("k001=latest@0");
+    RangeRequest.Builder changed = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("k001"));
+    assertThat(kv(target).range(changed.build()).getKvs(0).getModRevision()).isGreaterThan(revision(source));
+    assertThatThrownBy(() -> kv(target).range(changed.setRevision(saved + 1).build())).hasMessageContaining("has been compacted");
+    assertThat(err.toString(UTF_8)).doesNotContain("warning");
+  }
+
+  @Test
+  void refuses_an_import_whose_key_was_written_again_with_the_same_value() throws Exception {
+    fill();
+    long saved = importSnapshot();
+    kv(target).put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k007")).setValue(ByteString.copyFromUtf8("v7")).build());
+
+    // A refused run must leave no position, from which the next one would continue unchecked.
+    for (int run = 0; run < 2; run++) {
+      err.reset();
+      assertThat(mirror("--until-caught-up", "--from-revision", Long.toString(saved))).isEqualTo(1);
+      assertThat(err.toString(UTF_8)).contains("at or before the key k007");
+    }
+  }
+
+  @Test
+  void refuses_an_import_whose_revision_the_source_has_compacted() throws Exception {
+    fill();
+    long saved = importSnapshot();
+    put("k001", "later", 0);
+    kv(source).compact(CompactionRequest.newBuilder().setRevision(saved + 1).build());
+
+    assertThat(mirror("--until-caught-up", "--from-revision", Long.toString(saved))).isEqualTo(1);
+    assertThat(err.toString(UTF_8)).contains("the source has compacted revision " + saved);
   }
 
   @Test
