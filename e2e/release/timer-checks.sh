@@ -70,11 +70,16 @@ find /var/backups/kvorum/backups -type f -exec touch {} +
 find /var/backups/kvorum -type f -mtime +7 -delete
 # Without a change, the new backup would restore the very same files.
 kvorum put other key >/dev/null
-run
+not run 2>/dev/null
+[ "$(systemctl show --value -p ExecMainStatus kvorum-backup.service)" = 4 ]
 [ "$(metric broken_backups)" -ge 2 ] && [ "$(metric last_run_success)" = 1 ] || false
 cp $metrics broken.prom
 sed -n '/^## Test a restore/,/^## Alert/p' "$page" | sed -n '/^```sh/,/^```$/p' | grep -v '^```' | destination=/var/backups/kvorum bash -e >restore.log 2>&1
-ok "a run repairs a deletion by age, and the manual's restore works"
+ok "a run repairs a deletion by age, the unit reports the broken backups, and the manual's restore works"
+
+echo KVORUM_BACKUP_WARN_ONLY=true >>$settings
+run
+ok "a setting lets the unit succeed beside broken backups"
 
 kvorum put by root >/dev/null
 kvorum backup --endpoints http://127.0.0.1:2379 --destination /var/backups/kvorum >root.log 2>&1
