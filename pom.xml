@@ -34,7 +34,6 @@
     <module>store/server</module>
     <module>store/native</module>
     <module>discovery</module>
-    <module>operator/deprecated-api</module>
     <module>operator/crd</module>
     <module>operator/core</module>
     <module>operator/engine</module>
@@ -324,11 +323,6 @@
         <artifactId>kvorum-tools</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
-      </dependency>
-      <dependency>
-        <groupId>io.kvorum</groupId>
-        <artifactId>kvorum-operator-api</artifactId>
-        <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.kvorum</groupId>

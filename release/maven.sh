@@ -6,7 +6,7 @@ root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 out=$1
 shift
 version=$(sed -n 's/^  <version>\(.*\)<\/version>/\1/p' "$root/pom.xml")
-modules=(store/protocol store/client discovery integrations/fabric8 integrations/junit integrations/spring-cloud integrations/stork operator/deprecated-api)
+modules=(store/protocol store/client discovery integrations/fabric8 integrations/junit integrations/spring-cloud integrations/stork)
 
 # Two builds of one tree share target/library, so the second one waits.
 mkdir -p "$root/target"

@@ -21,11 +21,6 @@
       <artifactId>generator-annotations</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-operator-api</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <!-- The compiler generates builders for the annotated records. -->
       <groupId>io.soabase.record-builder</groupId>
       <artifactId>record-builder-core</artifactId>

@@ -12,7 +12,6 @@ import shutil
 import subprocess
 import tempfile
 import time
-import zipfile
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
@@ -313,10 +312,6 @@ def check_repository(repository: Path) -> str:
         for kind in ["sources"] if name in ("protocol", "fabric8") else ["sources", "javadoc"]:
             jar = repository / f"io/kvorum/kvorum-{name}/{version}/kvorum-{name}-{version}-{kind}.jar"
             assert jar.exists(), f"{jar} is missing"
-    with zipfile.ZipFile(repository / f"io/kvorum/kvorum-operator-api/{version}/kvorum-operator-api-{version}.jar") as records:
-        for source in (ROOT / "operator/deprecated-api/src/main/java/io/kvorum/operator/api").iterdir():
-            marked = b"Ljava/lang/Deprecated;" in records.read(f"io/kvorum/operator/api/{source.stem}.class")
-            assert marked or "\npublic " not in source.read_text(), f"{source.stem} is not deprecated"
     return version
 
 

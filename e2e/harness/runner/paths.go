@@ -81,7 +81,7 @@ func furtherRows() []row {
 		{"e2e/tools/monitoring/", "dashboard"},
 
 		// The parts of the product.
-		{"discovery/ integrations/ operator/deprecated-api/ crds/ release/maven.sh checks/api.sh", "api-of-libraries"},
+		{"discovery/ integrations/ crds/ release/maven.sh checks/api.sh", "api-of-libraries"},
 		{"operator/console/", "console"},
 		{"docs/upgrade.md docs/upgrade-older.md CHANGELOG.md", "earlier-differences"},
 		{"docs/ kvorum", "manual"},
