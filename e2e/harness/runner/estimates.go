@@ -21,7 +21,7 @@ func estimates() map[string]int {
 		"clientv3": 40, "gateway": 20, "etcdctl": 20, "commands": 30, "differential-1": 30, "differential-3": 30, "etcd-tests": 410,
 		"startup": 120, "startup-all": 480, "migration": 65, "conversion": 40, "standby": 85,
 		"mixed": 210, "diagnosis": 150, "mixed-conversions": 180, "mixed-standbys": 360, "java-examples": 360,
-		"api-of-client": 5, "api-of-libraries": 240, "earlier-commands": 900, "earlier-differences": 5,
+		"api-of-libraries": 240, "earlier-commands": 900, "earlier-differences": 5,
 		"jetcd": 60, "python": 30, "discovery": 35, "observe": 20, "permissions": 25, "dashboard": 25,
 		"patroni": 70, "patroni-migration": 240, "coredns": 25, "node": 25, "pod-dns": 70,
 		"clients-through-agent": 90, "patroni-through-agent": 70, "differential-through-agent": 40, "prometheus-targets": 35,

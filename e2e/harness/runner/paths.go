@@ -30,7 +30,6 @@ func requiredRows() []row {
 		{"*.go checks/", "lint-go"},
 		{"*.*js operator/console/pom.xml checks/", "lint-js"},
 		{javaBuild + "kvorum .ci/ .github/ crds/ e2e/ci e2e/*.go e2e/go. e2e/bench/ e2e/harness/ e2e/tools/docs/", "harness"},
-		{javaBuild + "store/protocol/ store/client/ checks/api.sh", "api-of-client"},
 		{"store/raft/model/ store/raft/src/main/", "model"},
 		{"charts/ crds/", "chart"},
 		{"*.md docs/ dev LICENSE NOTICE .editorconfig .gitignore .python-version", everyChange},

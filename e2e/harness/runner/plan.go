@@ -204,9 +204,8 @@ func newPlan(s settings) plan {
 		{"java-examples", packaging, "the Java library works on Java 17 with gRPC, Spring Cloud, Quarkus and JUnit; the classes of the custom resources keep every field", []step{
 			{name: "java-examples", run: `compatibility/java/run.py --server "$SERVER"`, needs: builtWithGo, requires: []requirement{jdk17, mvn, openssl, python}, cores: 1.5, jvm: quick},
 		}},
-		{"java-api", packaging, "the published Java libraries are compatible with those of the last release", []step{
-			{name: "api-of-client", run: "../checks/api.sh", needs: []string{"package", "build-" + lastRelease}, partOf: "api-of-libraries"},
-			{name: "api-of-libraries", run: "../checks/api.sh all", requires: []requirement{history}, cores: 1},
+		{"java-api", packaging, "the documented Java libraries are compatible with those of the last release", []step{
+			{name: "api-of-libraries", run: "../checks/api.sh", requires: []requirement{history}, cores: 1},
 		}},
 		{"flood", extended, "a quota stops one resource type that floods the store of kube-apiserver", []step{
 			{name: "flood", run: `./with-cluster.sh ENDPOINTS "$SERVER" 3 kubernetes/k8s/control-plane.sh flood`, needs: builtWithPlane, requires: clusterPrograms, cores: 1, jvm: quick},
