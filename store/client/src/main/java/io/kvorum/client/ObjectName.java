@@ -20,6 +20,8 @@ public record ObjectName(String group, String resource, String namespace, String
   private static final String CRDS = "customresourcedefinitions";
   private static final String CRD_GROUP = "apiextensions.k8s.io";
   private static final String BUILT_IN_GROUP = "[^.]*|.*\\.k8s\\.io";
+  private static final String OFTEN_DELETED =
+      "pods|replicasets|controllerrevisions|endpointslices|events|jobs|leases";
 
   private static final Pattern KEY =
       Pattern.compile("(?:([^/.]*\\.[^/]*)/|services/)?+([^/]+)/(?:([^/]+)/)?([^/]+)");
@@ -104,7 +106,7 @@ public record ObjectName(String group, String resource, String namespace, String
   /** Whether this typed name means or contains a stored one, of a type that is rarely deleted. */
   public boolean covers(ObjectName stored) {
     return means(stored)
-        || (!stored.is(ObjectPlanner.REMADE_BY_OWNER + "|events|jobs|leases")
+        || (!stored.is(OFTEN_DELETED)
             && stored.containers().stream().anyMatch(this::means));
   }
 
@@ -117,10 +119,6 @@ public record ObjectName(String group, String resource, String namespace, String
   /** Whether this has one of the built-in resources in a list such as "pods|events". */
   boolean is(String resources) {
     return group.isEmpty() && List.of(resources.split("\\|")).contains(resource);
-  }
-
-  boolean isContainer() {
-    return is("namespaces") || resource.equals(CRDS);
   }
 
   /** Returns the namespace and the CRD without which this object cannot exist. */

@@ -13,12 +13,6 @@ import java.util.List;
  * @param root a version of the object
  */
 public record ObjectSelection(ByteString registry, KeyValue root) {
-  /** Reads earlier versions of the object. */
-  public interface Versions {
-    /** Returns null if it did not exist then. */
-    KeyValue at(long revision) throws IOException, InterruptedException;
-  }
-
   /** Reads all keys of earlier revisions. */
   public interface States {
     KeyStream at(long revision) throws IOException, InterruptedException;
@@ -43,34 +37,13 @@ public record ObjectSelection(ByteString registry, KeyValue root) {
     return new ObjectSelection(registry, found.get(0));
   }
 
-  /**
-   * Returns the revision at which the root was read, or the last one before its deletion began.
-   *
-   * @param chosen whether the user has chosen the revision
-   */
-  public long beforeDeletion(long revision, boolean chosen, Versions versions)
-      throws IOException, InterruptedException {
-    boolean container = ObjectName.of(registry, root).isContainer();
-    if (container && !chosen && !new KubernetesObject(root.getValue()).isReadable()) {
-      throw new IllegalArgumentException(
-          "the object is encrypted, so the start of its deletion is unknown; preview it with"
-              + " kvorum undo --kubernetes, and for a CRD, give --time or --rev");
-    }
-    for (KeyValue pair = root;
-        pair != null && new KubernetesObject(pair.getValue()).isDeleting(); ) {
-      revision = pair.getModRevision() - 1;
-      pair = versions.at(revision);
-    }
-    return revision;
-  }
-
   public boolean isEncryptedNamespace() {
     return ObjectName.of(registry, root).is("namespaces")
         && !new KubernetesObject(root.getValue()).isReadable();
   }
 
   /**
-   * Estimates {@link #beforeDeletion} without reading a value. Kubernetes creates nothing in a
+   * Estimates the last revision before the deletion began without reading a value. Kubernetes creates nothing in a
    * namespace that is being deleted, so this finds the end of the last version that saw a creation.
    * The first version saw its own, which ends the search.
    */
@@ -91,7 +64,7 @@ public record ObjectSelection(ByteString registry, KeyValue root) {
   }
 
   /** Narrows all keys of a revision to the selection. */
-  public KeyStream narrow(KeyStream state) {
+  private KeyStream narrow(KeyStream state) {
     ObjectName wanted = ObjectName.of(registry, root);
     return () -> {
       for (KeyValue pair; (pair = state.next()) != null; ) {
