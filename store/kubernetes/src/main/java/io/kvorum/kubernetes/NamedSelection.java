@@ -2,7 +2,6 @@ package io.kvorum.kubernetes;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.client.KeyStream;
-import io.kvorum.client.ObjectSelection;
 import io.kvorum.kubernetes.TypeRules.Stage;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import java.io.IOException;

@@ -1,7 +1,6 @@
 package io.kvorum.kubernetes;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.client.ObjectName;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import java.util.List;
 import java.util.Locale;

@@ -1,7 +1,6 @@
 package io.kvorum.kubernetes;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.client.ObjectName;
 import io.kvorum.kubernetes.UndoPlan.Action;
 import io.kvorum.kubernetes.UndoPlan.Step;
 import io.kvorum.protocol.etcdserverpb.Compare;

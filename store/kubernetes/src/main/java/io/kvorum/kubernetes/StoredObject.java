@@ -1,8 +1,6 @@
 package io.kvorum.kubernetes;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.client.KubernetesFields;
-import io.kvorum.client.KubernetesValues;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -2,7 +2,6 @@ package io.kvorum.kubernetes;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.client.KeyStream;
-import io.kvorum.client.ObjectName;
 import io.kvorum.kubernetes.TypeRules.Stage;
 import io.kvorum.kubernetes.UndoPlan.Action;
 import io.kvorum.kubernetes.UndoPlan.Step;

@@ -12,8 +12,6 @@ import com.google.protobuf.UnknownFieldSet;
 import io.kubernetes.client.proto.Runtime;
 import io.kubernetes.client.proto.V1;
 import io.kubernetes.client.proto.V1Admissionregistration;
-import io.kvorum.client.KubernetesFields;
-import io.kvorum.client.KubernetesValues;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import io.kvorum.server.base.Fuzz;
 import java.io.ByteArrayOutputStream;

@@ -1,7 +1,7 @@
 package io.kvorum.operator.console;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.client.KubernetesFields;
+import io.kvorum.kubernetes.KubernetesFields;
 import io.kvorum.kubernetes.StoredObject;
 import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.protocol.mvccpb.KeyValue;

@@ -2,10 +2,10 @@ package io.kvorum.operator.console;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.client.KeyStream;
-import io.kvorum.client.ObjectName;
-import io.kvorum.client.ObjectSelection;
 import io.kvorum.client.ShellWords;
 import io.kvorum.kubernetes.NamedSelection;
+import io.kvorum.kubernetes.ObjectName;
+import io.kvorum.kubernetes.ObjectSelection;
 import io.kvorum.kubernetes.ObjectVersion;
 import io.kvorum.kubernetes.UndoPlan;
 import io.kvorum.kubernetes.UndoPlanner;

@@ -11,7 +11,7 @@ import com.google.protobuf.UnknownFieldSet;
 import io.kubernetes.client.proto.Runtime.TypeMeta;
 import io.kubernetes.client.proto.Runtime.Unknown;
 import io.kubernetes.client.proto.V1;
-import io.kvorum.client.KubernetesValues;
+import io.kvorum.kubernetes.KubernetesValues;
 import io.kvorum.kubernetes.StoredObject;
 import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.protocol.mvccpb.KeyValue;

@@ -2,7 +2,7 @@ package io.kvorum.server.undo;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.client.KeyStream;
-import io.kvorum.client.KubernetesValues;
+import io.kvorum.kubernetes.KubernetesValues;
 import io.kvorum.kubernetes.StoredObject;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveRequest;

@@ -1,6 +1,7 @@
-package io.kvorum.client;
+package io.kvorum.kubernetes;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.client.KeyStream;
 import io.kvorum.protocol.mvccpb.KeyValue;
 import java.io.IOException;
 import java.util.ArrayList;

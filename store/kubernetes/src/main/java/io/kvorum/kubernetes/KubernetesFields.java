@@ -1,4 +1,4 @@
-package io.kvorum.client;
+package io.kvorum.kubernetes;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.Descriptor;

@@ -1,4 +1,4 @@
-package io.kvorum.client;
+package io.kvorum.kubernetes;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonNull;
