@@ -1,11 +1,8 @@
 package io.kvorum.kubernetes;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
-import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.DynamicMessage;
-import com.google.protobuf.Empty;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnknownFieldSet;
@@ -16,12 +13,9 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -29,83 +23,23 @@ import java.util.regex.Pattern;
  * that the schema does not know appear under their numbers. Pure.
  */
 public final class KubernetesFields {
-  /** The default request limit of the store. Decoding takes many times the size of the value. */
-  private static final int VALUE_BYTES_MAX = 1_536 << 10;
-
   /** How deep fields without a schema are searched for nested messages. */
   private static final int UNKNOWN_DEPTH_MAX = 8;
-
-  /** Go embeds these structs, so their fields belong to the parent in JSON and YAML. */
-  private static final Set<String> EMBEDDED =
-      Set.of(
-          "deviceConfiguration",
-          "ephemeralContainerCommon",
-          "handler",
-          "ingressRuleValue",
-          "localObjectReference",
-          "persistentVolumeSource",
-          "rule",
-          "ruleWithOperations",
-          "volumeSource");
-
-  /** The schemas of rbac.authorization.k8s.io/v1 are in the class V1Rbac. */
-  private static final Pattern API_VERSION = Pattern.compile("(?:([a-z])([a-z]+)[\\w.]*/)?v(\\d)");
 
   private static final Pattern UNPRINTABLE =
       Pattern.compile("[\\p{Cc}\\u202a-\\u202e\\u2066-\\u2069&&[^\t\n]]");
 
   private KubernetesFields() {}
 
-  /** Returns empty if the value has another format, is damaged or is too large. */
-  public static Optional<Map<String, Object>> of(ByteString value) {
-    return value.size() > VALUE_BYTES_MAX
-        ? Optional.empty()
-        : KubernetesValues.envelope(value).flatMap(KubernetesFields::decode);
-  }
-
-  private static Optional<Map<String, Object>> decode(KubernetesValues.Envelope envelope) {
+  /** Decodes the content of an envelope. Returns empty if it is damaged. */
+  static Optional<Map<String, Object>> of(String apiVersion, String kind, ByteString raw) {
     Map<String, Object> object = new LinkedHashMap<>();
-    object.put("apiVersion", envelope.apiVersion());
-    object.put("kind", envelope.kind());
+    object.put("apiVersion", apiVersion);
+    object.put("kind", kind);
     try {
-      object.putAll(fields(DynamicMessage.parseFrom(schema(envelope), envelope.raw())));
+      object.putAll(fields(DynamicMessage.parseFrom(Schemas.of(apiVersion, kind), raw)));
       return Optional.of(object);
     } catch (InvalidProtocolBufferException | DateTimeException | ArithmeticException damaged) {
-      return Optional.empty();
-    }
-  }
-
-  /** Kvorum's programs have the schemas in a module that depends on this one. */
-  private static Descriptor schema(KubernetesValues.Envelope envelope) {
-    try {
-      return (Descriptor)
-          Class.forName("io.kvorum.kubernetes.Schemas")
-              .getMethod("of", String.class, String.class)
-              .invoke(null, envelope.apiVersion(), envelope.kind());
-    } catch (ReflectiveOperationException inApplication) {
-      return generatedSchema(envelope);
-    }
-  }
-
-  /** Every stored kind has its metadata in field 1, so that much can be named for any kind. */
-  private static Descriptor generatedSchema(KubernetesValues.Envelope envelope) {
-    Matcher api = API_VERSION.matcher(envelope.apiVersion());
-    String file =
-        api.matches()
-            ? api.replaceFirst("V$3$1").toUpperCase(Locale.ROOT) + api.replaceFirst("$2")
-            : "Meta";
-    return find(file, envelope.kind())
-        .or(() -> find("Meta", "PartialObjectMetadata"))
-        .orElse(Empty.getDescriptor());
-  }
-
-  /** An application gets names for the fields only if it has client-java-proto. */
-  private static Optional<Descriptor> find(String file, String kind) {
-    try {
-      var getter = Class.forName("io.kubernetes.client.proto." + file).getMethod("getDescriptor");
-      return Optional.ofNullable(
-          ((FileDescriptor) getter.invoke(null)).findMessageTypeByName(kind));
-    } catch (ReflectiveOperationException unknownGroup) {
       return Optional.empty();
     }
   }
@@ -120,7 +54,7 @@ public final class KubernetesFields {
     message
         .getAllFields()
         .forEach((field, value) -> {
-          if (value instanceof Message embedded && EMBEDDED.contains(field.getName())) {
+          if (value instanceof Message embedded && field.getJsonName().equals("inline")) {
             fields.putAll(fields(embedded));
             return;
           }

@@ -81,11 +81,11 @@ public record ObjectName(String group, String resource, String namespace, String
   public ObjectName expand(KeyStream definitions) throws IOException, InterruptedException {
     List<ObjectName> found = new ArrayList<>();
     for (KeyValue pair; (pair = definitions.next()) != null; ) {
-      var crd = new KubernetesObject(pair.getValue());
-      String own = crd.text("spec.group", 2, 1);
-      if (crd.all("spec.names.shortNames", 2, 3, 3).contains(resource)
+      StoredObject crd = StoredObject.of(pair.getValue());
+      String own = crd.text("spec.group");
+      if (crd.all("spec.names.shortNames").contains(resource)
           && (group.isEmpty() || group.equals(own))) {
-        found.add(new ObjectName(own, crd.text("spec.names.plural", 2, 3, 1), namespace, name));
+        found.add(new ObjectName(own, crd.text("spec.names.plural"), namespace, name));
       }
     }
     if (found.size() > 1) {
@@ -112,7 +112,7 @@ public record ObjectName(String group, String resource, String namespace, String
   }
 
   /** Returns what the kind may be, in lower case. */
-  Stream<String> singulars() {
+  private Stream<String> singulars() {
     String stem = resource.replaceFirst("s$", "");
     return Stream.of(stem, stem.replaceFirst("e$", ""), stem.replaceFirst("ie$", "y"));
   }
@@ -133,7 +133,7 @@ public record ObjectName(String group, String resource, String namespace, String
   }
 
   /** A new namespace gets a default ServiceAccount at once, which would lack the pull secrets. */
-  boolean precedesNamespace() {
+  private boolean precedesNamespace() {
     return is("serviceaccounts") && name.equals("default");
   }
 

@@ -40,7 +40,7 @@ public record ObjectSelection(ByteString registry, KeyValue root) {
 
   public boolean isEncryptedNamespace() {
     return ObjectName.of(registry, root).is("namespaces")
-        && !new KubernetesObject(root.getValue()).isReadable();
+        && !StoredObject.of(root.getValue()).isReadable();
   }
 
   /**

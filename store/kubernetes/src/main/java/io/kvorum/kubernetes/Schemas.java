@@ -21,8 +21,8 @@ public final class Schemas {
 
   private Schemas() {}
 
-  /** Any other kind has its metadata in field 1 too. KubernetesFields calls this by its name. */
-  public static Descriptor of(String apiVersion, String kind) {
+  /** Any other kind has its metadata in field 1 too. */
+  static Descriptor of(String apiVersion, String kind) {
     String api = apiVersion.equals("v1") ? "core/v1" : apiVersion;
     String name = GROUP_SUFFIX.matcher(api).replaceFirst(".") + "." + kind;
     return KINDS.getOrDefault(name, KINDS.get("meta.v1.PartialObjectMetadata"));

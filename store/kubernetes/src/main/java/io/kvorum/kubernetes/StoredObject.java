@@ -24,6 +24,9 @@ import java.util.regex.Pattern;
  * kind, and IllegalStateException if an object is not readable.
  */
 public final class StoredObject {
+  /** A protobuf value begins with these bytes, and continues with a runtime.Unknown message. */
+  public static final ByteString MAGIC = ByteString.copyFromUtf8("k8s\0");
+
   /** {@link #fields} takes several hundred bytes of heap for each value, however short it is. */
   private static final int TREE_VALUES_MAX = 30_000;
 
@@ -31,7 +34,14 @@ public final class StoredObject {
 
   /** The provider, its version, and the name of the key or of the KMS plugin. */
   private static final Pattern ENCRYPTED =
-      Pattern.compile("k8s:enc:[a-z]{1,20}:(v\\d+:([ -9;-~]+:)?)?");
+      Pattern.compile("k8s:enc:([a-z]{1,20}):(v\\d+:([ -9;-~]+:)?)?");
+
+  /** The first directory is the API server's --etcd-prefix. */
+  private static final Pattern SECRET_KEY = Pattern.compile("/(registry|kubernetes\\.io)/secrets/");
+
+  /** Recognizes a Secret by its beginning, also if the rest of the JSON is damaged. */
+  private static final Pattern JSON_SECRET =
+      Pattern.compile("\\{\\s*(\"apiVersion\"\\s*:\\s*\"v1\"\\s*,\\s*)?\"kind\"\\s*:\\s*\"Secret\"");
 
   private static final int HEAD_BYTES = 512;
   private static final Pattern TYPE = Pattern.compile("[\\w./-]{1,320}");
@@ -55,7 +65,7 @@ public final class StoredObject {
   private StoredObject(ByteString value) {
     this.value = value;
     try {
-      if (value.startsWith(KubernetesValues.MAGIC)) {
+      if (value.startsWith(MAGIC)) {
         readProtobuf();
       } else if (isCbor()) {
         readJson(new JsonNode(JsonNode.CBOR, value));
@@ -95,7 +105,7 @@ public final class StoredObject {
   }
 
   private ProtobufNode envelope() {
-    return new ProtobufNode(Schemas.ENVELOPE, value.substring(KubernetesValues.MAGIC.size()));
+    return new ProtobufNode(Schemas.ENVELOPE, value.substring(MAGIC.size()));
   }
 
   private boolean isCbor() {
@@ -112,7 +122,7 @@ public final class StoredObject {
 
   /** Whether an API server stored this. Its clients miss events that share a revision. */
   public static boolean isObject(ByteString value) {
-    if (value.startsWith(KubernetesValues.MAGIC)) {
+    if (value.startsWith(MAGIC)) {
       return true;
     }
     StoredObject object = of(value);
@@ -133,13 +143,15 @@ public final class StoredObject {
 
   /** Whether the key or the value says that this is a Secret, or the manifest of one. */
   public static boolean isSecret(KeyValue pair) {
-    // That method would decode a whole value to a tree.
-    KeyValue shortened = pair.toBuilder().setValue(head(pair.getValue())).build();
-    return KubernetesValues.isSecret(shortened) || of(pair.getValue()).kind.equals("Secret");
+    return SECRET_KEY.matcher(head(pair.getKey())).find()
+        || JSON_SECRET.matcher(head(pair.getValue())).lookingAt()
+        || of(pair.getValue()).kind.equals("Secret");
   }
 
-  private static ByteString head(ByteString value) {
-    return value.substring(0, Math.min(HEAD_BYTES, value.size()));
+  private static String head(ByteString bytes) {
+    return bytes
+        .substring(0, Math.min(HEAD_BYTES, bytes.size()))
+        .toString(StandardCharsets.ISO_8859_1);
   }
 
   public String apiVersion() {
@@ -160,7 +172,7 @@ public final class StoredObject {
 
   /** Returns the prefix that names the provider and the key, as in k8s:enc:aesgcm:v1:key1: */
   public Optional<String> encryption() {
-    Matcher prefix = ENCRYPTED.matcher(head(value).toString(StandardCharsets.ISO_8859_1));
+    Matcher prefix = ENCRYPTED.matcher(head(value));
     return prefix.lookingAt() ? Optional.of(prefix.group()) : Optional.empty();
   }
 
@@ -220,10 +232,11 @@ public final class StoredObject {
 
   /** Describes a value whose bytes mean nothing to a reader, such as "Pod (v1)". */
   public Optional<String> describe() {
-    if (encryption().isPresent()) {
-      return KubernetesValues.describe(value);
+    Matcher encrypted = ENCRYPTED.matcher(head(value));
+    if (encrypted.lookingAt()) {
+      return Optional.of("Encrypted by kube-apiserver (" + encrypted.group(1) + ")");
     }
-    boolean binary = value.startsWith(KubernetesValues.MAGIC) || isCbor();
+    boolean binary = value.startsWith(MAGIC) || isCbor();
     return binary && hasValidType()
         ? Optional.of(kind + " (" + apiVersion + ")" + state())
         : Optional.empty();
@@ -249,7 +262,7 @@ public final class StoredObject {
       return Optional.empty();
     }
     return read(node ->
-        node instanceof JsonNode json ? Optional.of(json.tree()) : KubernetesFields.of(value));
+        node instanceof JsonNode json ? Optional.of(json.tree()) : KubernetesFields.of(apiVersion, kind, envelope().content("raw")));
   }
 
   public ByteString without(String path) {
@@ -269,7 +282,7 @@ public final class StoredObject {
   private ByteString edit(Reader<ByteString> edit) {
     return read(node ->
         node instanceof ProtobufNode
-            ? KubernetesValues.MAGIC.concat(envelope().withContent("raw", edit.read(node)))
+            ? MAGIC.concat(envelope().withContent("raw", edit.read(node)))
             : edit.read(node));
   }
 

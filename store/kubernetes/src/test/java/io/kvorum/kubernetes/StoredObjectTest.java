@@ -69,7 +69,7 @@ class StoredObjectTest {
   private static ByteString protobuf(String apiVersion, String kind, ByteString raw) {
     var envelope = Runtime.Unknown.newBuilder().setRaw(raw).setContentType("");
     envelope.getTypeMetaBuilder().setApiVersion(apiVersion).setKind(kind);
-    return KubernetesValues.MAGIC.concat(envelope.build().toByteString());
+    return StoredObject.MAGIC.concat(envelope.build().toByteString());
   }
 
   private static ByteString protobuf(Message.Builder object) {
@@ -309,9 +309,7 @@ class StoredObjectTest {
     KeyValue pair = KeyValue.newBuilder().setKey(json("/r/pods/a/b")).setValue(value).build();
     StoredObject.isUnderItsOwnKey(pair);
     StoredObject.isSecret(pair);
-    KubernetesValues.isObject(value);
-    KubernetesValues.describe(value);
-    KubernetesFields.of(value);
+    StoredObject.of(value).describe();
     StoredObject object = ObjectVersion.of(json("/r/"), pair).object();
     object.summary();
     object.owners();

@@ -11,7 +11,6 @@ import com.google.protobuf.UnknownFieldSet;
 import io.kubernetes.client.proto.Runtime.TypeMeta;
 import io.kubernetes.client.proto.Runtime.Unknown;
 import io.kubernetes.client.proto.V1;
-import io.kvorum.kubernetes.KubernetesValues;
 import io.kvorum.kubernetes.StoredObject;
 import io.kvorum.protocol.mvccpb.Event;
 import io.kvorum.protocol.mvccpb.KeyValue;
@@ -182,12 +181,12 @@ class KubernetesValuesTest {
       assertThat(KeyValues.pair(pair, true).value()).isEqualTo(KeyValues.bytes(pair.getValue()));
     }
     KeyValue reference = pair("a", ByteString.copyFromUtf8("{\"ref\":{\"kind\":\"Secret\"}}"));
-    assertThat(KubernetesValues.isSecret(reference)).isFalse();
+    assertThat(StoredObject.isSecret(reference)).isFalse();
   }
 
   @Test
   void anEncryptedValueNamesItsProvider() {
-    assertThat(KubernetesValues.describe(ByteString.copyFromUtf8("k8s:enc:aescbc:v1:key1:\1\2")))
+    assertThat(StoredObject.of(ByteString.copyFromUtf8("k8s:enc:aescbc:v1:key1:\1\2")).describe())
         .contains("Encrypted by kube-apiserver (aescbc)");
   }
 }

@@ -2,7 +2,6 @@ package io.kvorum.server.undo;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.client.KeyStream;
-import io.kvorum.kubernetes.KubernetesValues;
 import io.kvorum.kubernetes.StoredObject;
 import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.LeaseTimeToLiveRequest;
@@ -75,7 +74,7 @@ record Planner(
     report.hasDeleting |= StoredObject.of(old.getValue()).isDeleting();
     if (object.isPresent() && old.getVersion() == 0) {
       // This tells the writer that the deletion needs its own revision.
-      change = change.toBuilder().setValue(KubernetesValues.MAGIC).build();
+      change = change.toBuilder().setValue(StoredObject.MAGIC).build();
     }
     change.writeDelimitedTo(plan);
     return change.getSerializedSize();
