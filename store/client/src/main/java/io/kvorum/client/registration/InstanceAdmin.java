@@ -60,8 +60,7 @@ public final class InstanceAdmin {
     /** See {@link InstanceState#obeysOverrides}. */
     IGNORES_OVERRIDES(
         "its registrant does not know of drains and may register it again at any time: it is"
-            + " Go's endpoints manager, Kvorum before 0.4.0, or a user without permission for the"
-            + " service's prefix"),
+            + " Go's endpoints manager, or a user without permission for the service's prefix"),
 
     /** Go's endpoints manager allows metadata of any type, and a weight needs room in it. */
     NO_PLACE_FOR_WEIGHT(

@@ -128,7 +128,7 @@ public final class InstanceState {
 
   /**
    * Whether the program that has registered the instance keeps a drain and a weight when it writes
-   * the entry again. Go's endpoints manager and Kvorum before 0.4.0 do not.
+   * the entry again. Go's endpoints manager does not.
    */
   public boolean obeysOverrides() {
     return pair().filter(pair -> LeaseIds.isMarked(key(), pair.getLease())).isPresent();

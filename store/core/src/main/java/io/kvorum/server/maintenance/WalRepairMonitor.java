@@ -123,9 +123,9 @@ public final class WalRepairMonitor {
       return Optional.of(
           "no peer has supplied entry "
               + status.missingIndex()
-              + ", so this member cannot apply it or lead. Start the other members, and upgrade"
-              + " those that are older than 0.5.0. If none has it, put a WAL directory with it"
-              + " back, or accept the loss with --force-new-cluster (docs/troubleshooting.md)");
+              + ", so this member cannot apply it or lead. Start the other members. If none has it,"
+              + " put a WAL directory with it back, or accept the loss with --force-new-cluster"
+              + " (docs/troubleshooting.md)");
     }
     if (!status.missingCommit().equals(EntryId.NONE)) {
       return Optional.of(missing(status.missingCommit()));

@@ -26,11 +26,9 @@ final class ClockOffset {
 
   private OptionalLong warnedAtNanos = OptionalLong.empty();
 
-  /** Takes the three times of a probe. A peer of an earlier release reports 0. */
+  /** Takes the three times of a probe. */
   synchronized void measured(long sentMillis, long peerMillis, long receivedMillis, long nowNanos) {
-    if (peerMillis == 0) {
-      millis = OptionalLong.empty();
-    } else if (sentMillis <= receivedMillis) {
+    if (sentMillis <= receivedMillis) {
       millis = OptionalLong.of(peerMillis - Math.clamp(peerMillis, sentMillis, receivedMillis));
       baseMillis = receivedMillis + millis.getAsLong() - TimeUnit.NANOSECONDS.toMillis(nowNanos);
     }

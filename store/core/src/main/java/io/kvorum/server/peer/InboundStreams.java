@@ -56,7 +56,7 @@ final class InboundStreams implements Members.Listener {
     stream.respond(ALIVE);
     if (!headers.containsKey(PeerIdentity.BULK)) {
       newest.put(from, stream);
-      transport.heard(from, headers.containsKey(PeerIdentity.RETURN_PATH) ? stream : null);
+      transport.heard(from, stream);
     }
     Long wantedMillis = PeerGate.id(headers.get(PeerIdentity.KEEP_ALIVE_MILLIS));
     if (wantedMillis != null) {

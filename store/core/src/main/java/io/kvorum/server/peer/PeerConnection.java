@@ -36,7 +36,7 @@ final class PeerConnection {
 
   /** Hears of the transitions that the peer or the network has caused, after each one. */
   interface Listener {
-    void accepted(PeerConnection connection, boolean keepsAlive);
+    void accepted(PeerConnection connection);
 
     void ended(PeerConnection connection, boolean wasUp, Status status, Metadata trailers);
 
@@ -117,10 +117,10 @@ final class PeerConnection {
     }
   }
 
-  private void accepted(Stream which, boolean keepsAlive) {
+  private void accepted(Stream which) {
     if (which.isOpening()) {
       enter(State.UP);
-      listener.accepted(this, keepsAlive);
+      listener.accepted(this);
     }
   }
 
@@ -166,7 +166,7 @@ final class PeerConnection {
   final class Stream extends ClientCall.Listener<StreamEnd> {
     private final ClientCall<RaftMessages, StreamEnd> call;
 
-    /** Replaces the call. Null behind an HTTP/2 proxy, and for a member before 0.5.0. */
+    /** Replaces the call. Null behind an HTTP/2 proxy. */
     private ExtensionFrames frames;
 
     private Stream(CallOptions options) {
@@ -192,10 +192,18 @@ final class PeerConnection {
     public void onMessage(StreamEnd response) {
       if (response.hasReturned()) {
         listener.received(response.getReturned());
+      } else if (response.getKeepsAlive()) {
+        loop.execute(() -> accepted(this));
       } else {
-        loop.execute(() -> accepted(this, response.getKeepsAlive()));
+        loop.execute(this::refuseOldPeer);
       }
       call.request(1);
+    }
+
+    /** A peer that {@link PeerGate} refuses would otherwise send its messages on this stream. */
+    private void refuseOldPeer() {
+      ended(this, Status.FAILED_PRECONDITION.withDescription(PeerIdentity.TOO_OLD), new Metadata());
+      call.cancel(PeerIdentity.TOO_OLD, null);
     }
 
     @Override

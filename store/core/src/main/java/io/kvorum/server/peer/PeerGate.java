@@ -22,7 +22,7 @@ import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /**
- * Checks who calls on the peer port: the right cluster, initial data and history, meant for this member, not removed. Only the question who the members are is open to
+ * Checks who calls on the peer port: the right cluster, a recent release, the same initial data and history, meant for this member, not removed. Only the question who the members are is open to
  * anyone, for a member that joins has no id yet.
  */
 final class PeerGate implements ServerInterceptor {
@@ -68,22 +68,26 @@ final class PeerGate implements ServerInterceptor {
           "local-member-cluster-id", MemberIds.hex(self.clusterId()),
           "remote-peer-cluster-id", MemberIds.hex(cluster),
           "error", self.clusterMismatch(from, MemberIds.hex(cluster)));
-      // Earlier releases compare the description, so the id goes into a trailer.
+      // The caller compares the description, so the id goes into a trailer.
       Metadata trailers = new Metadata();
       trailers.put(PeerIdentity.CLUSTER, MemberIds.hex(self.clusterId()));
       call.close(Status.FAILED_PRECONDITION.withDescription(PeerIdentity.CLUSTER_MISMATCH), trailers);
       return new ServerCall.Listener<>() {};
     }
     Long initialState = id(headers.get(PeerIdentity.INITIAL_STATE));
-    if (initialState != null && self.contradicts(initialState)) {
+    Long history = id(headers.get(PeerIdentity.HISTORY));
+    if (initialState == null || history == null) {
+      warn("refused a peer", from, "error", PeerIdentity.TOO_OLD);
+      return refuse(call, Status.FAILED_PRECONDITION.withDescription(PeerIdentity.TOO_OLD));
+    }
+    if (self.contradicts(initialState)) {
       warn("refused a peer", from, "error", PeerIdentity.STATE_MISMATCH);
       return refuse(call, Status.FAILED_PRECONDITION.withDescription(PeerIdentity.STATE_MISMATCH));
     }
     History own = self.history().get();
-    Long history = id(headers.get(PeerIdentity.HISTORY));
     boolean removed = members.view().isRemoved(from);
     // A member that a forced start has dropped has the earlier history, and must learn that it was removed.
-    if (history != null && own.contradicts(history) && !(removed && own.id() != own.origin())) {
+    if (own.contradicts(history) && !(removed && own.id() != own.origin())) {
       warn("ignoring a member of another cluster with the same id", from, "error", PeerIdentity.HISTORY_MISMATCH);
       return refuse(call, Status.FAILED_PRECONDITION.withDescription(PeerIdentity.HISTORY_MISMATCH));
     }

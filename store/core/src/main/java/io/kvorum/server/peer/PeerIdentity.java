@@ -24,7 +24,7 @@ public record PeerIdentity(long clusterId, long memberId, Supplier<List<String>>
   static final Metadata.Key<String> HISTORY = key("kvorum-history-id");
   static final Metadata.Key<String> URLS = key("kvorum-peer-urls");
 
-  /** Present if the caller reads messages from the response side of its stream ({@link ReturnPath}). */
+  /** Present on the stream of the control connection. Members of 0.8 use it as a {@link ReturnPath} only with this header. */
   static final Metadata.Key<String> RETURN_PATH = key("kvorum-return-path");
 
   /** How often the caller wants keepalives on its stream ({@link SilenceWatch}). */
@@ -40,6 +40,9 @@ public record PeerIdentity(long clusterId, long memberId, Supplier<List<String>>
   static final String HISTORY_MISMATCH =
       "the members hold different histories, because one of them was emptied, restored or forced into a new cluster. Stop all members, and choose the data to keep"
           + " (docs/troubleshooting.md)";
+  /** Members of 0.6 and 0.7 call exactly as those of 0.8 do, so only earlier ones can be recognized. */
+  static final String TOO_OLD =
+      "one of the members runs a release before 0.8, from which there is no rolling upgrade. Stop all members, and start them with the new release (docs/upgrade-older.md)";
   static final String REMOVED = "the member has been permanently removed from the cluster";
 
   /** Raft takes equal log positions for equal data, and all restored members begin at the same position. */
@@ -47,7 +50,7 @@ public record PeerIdentity(long clusterId, long memberId, Supplier<List<String>>
     return initialState != Genesis.UNKNOWN_STATE && otherInitialState != Genesis.UNKNOWN_STATE && initialState != otherInitialState;
   }
 
-  /** Explains {@link #CLUSTER_MISMATCH}. The id of the peer's cluster is hexadecimal, or null if its release does not send it. */
+  /** Explains {@link #CLUSTER_MISMATCH}. The id of the peer's cluster is hexadecimal, or null if the refusal does not name it. */
   String clusterMismatch(long peer, String peerCluster) {
     return CLUSTER_MISMATCH + ": this member belongs to cluster " + MemberIds.hex(clusterId) + ", but member " + MemberIds.hex(peer) + " belongs to "
         + (peerCluster == null ? "another one" : "cluster " + peerCluster)

@@ -44,8 +44,7 @@ import java.util.function.Predicate;
  * later, its messages go over the stream that it has opened ({@link ReturnPath}) until ours is up.
  *
  * <p>All that concerns the control connection. While it is up, a bulk connection carries the {@linkplain Outbox#isBulk entries}, so that heartbeats
- * and calls never wait behind them. They share the control connection if the bulk connection does not come about in time, and for a member before 0.6.0, which
- * would take a second stream for a replacement of the first.
+ * and calls never wait behind them. They share the control connection if the bulk connection does not come about in time.
  */
 final class PeerLink implements PeerConnection.Listener {
   private static final Log LOG = Log.of(PeerLink.class);
@@ -355,8 +354,8 @@ final class PeerLink implements PeerConnection.Listener {
   }
 
   @Override
-  public void accepted(PeerConnection connection, boolean keepsAlive) {
-    separate = keepsAlive;
+  public void accepted(PeerConnection connection) {
+    separate = true;
     if (connection == bulk) {
       drain();
       return;
@@ -373,10 +372,8 @@ final class PeerLink implements PeerConnection.Listener {
     LOG.info("established TCP streaming connection with remote peer", "local-member-id", MemberIds.hex(self.memberId()), "remote-peer-id", MemberIds.hex(id));
     drain();
     probe(which);
-    if (keepsAlive) {
-      silence.watch(which, this::dropped);
-      connectBulk(which);
-    }
+    silence.watch(which, this::dropped);
+    connectBulk(which);
   }
 
   /** The member is alive, so this is no reason for an election. The calls on the connection fail, and their callers repeat them. */

@@ -153,11 +153,7 @@ public final class PeerTransport implements Transport, Connectivity, Members.Lis
     }
   }
 
-  /**
-   * A member has opened its stream to this one.
-   *
-   * @param path null if that member offers none
-   */
+  /** A member has opened its stream to this one. */
   void heard(long id, ReturnPath path) {
     execute(() -> Optional.ofNullable(links.get(id)).ifPresent(link -> link.heard(path)));
   }

@@ -114,16 +114,12 @@ final class RenewalBatches {
 
   private void send(long leader, List<Renewal> batch) {
     if (batch.size() == 1) {
-      sendSingle(leader, batch.getFirst());
+      calls.one(leader, batch.getFirst().request, batch.getFirst());
       return;
     }
     LeaseRenewals.Builder request = LeaseRenewals.newBuilder();
     batch.forEach(renewal -> request.addIds(renewal.request.getID()));
-    calls.many(leader, request.build(), new Batch(leader, batch));
-  }
-
-  private void sendSingle(long leader, Renewal renewal) {
-    calls.one(leader, renewal.request, renewal);
+    calls.many(leader, request.build(), new Batch(batch));
   }
 
   private static void fail(Renewal renewal, Status reason) {
@@ -131,12 +127,10 @@ final class RenewalBatches {
   }
 
   /** One call in flight. */
-  private final class Batch implements StreamObserver<LeaseRenewed> {
-    private final long leader;
+  private static final class Batch implements StreamObserver<LeaseRenewed> {
     private final Map<Integer, Renewal> unanswered;
 
-    Batch(long leader, List<Renewal> renewals) {
-      this.leader = leader;
+    Batch(List<Renewal> renewals) {
       this.unanswered = HashMap.newHashMap(renewals.size());
       renewals.forEach(renewal -> unanswered.put(unanswered.size(), renewal));
     }
@@ -164,13 +158,7 @@ final class RenewalBatches {
     @Override
     public void onError(Throwable reason) {
       Status status = Status.fromThrowable(reason);
-      for (Renewal renewal : unanswered.values()) {
-        if (status.getCode() == Status.Code.UNIMPLEMENTED) {
-          sendSingle(leader, renewal); // Older leaders do not accept batches.
-        } else {
-          fail(renewal, status);
-        }
-      }
+      unanswered.values().forEach(renewal -> fail(renewal, status));
     }
 
     @Override

@@ -78,10 +78,7 @@ public final class RepairClient {
         return call.on(PeerRepairGrpc.newBlockingV2Stub(identified));
       } catch (StatusException e) {
         Status status = e.getStatus();
-        failure =
-            status.getCode() == Status.Code.UNIMPLEMENTED
-                ? "its version is older than 0.5.0; upgrade it"
-                : status.getCode() + ", " + status.getDescription();
+        failure = status.getCode() + ", " + status.getDescription();
       } finally {
         channel.shutdownNow();
       }
@@ -194,7 +191,7 @@ public final class RepairClient {
     return bytes;
   }
 
-  /** A member of 0.5.0 gives its checkpoint to a caller of any history, so the content decides. */
+  /** A member that does not know its history admits any caller, so the content decides. */
   private void requireOwnHistory(Member member, RevisionLog.Manifest checkpoint)
       throws IOException {
     long offered = MachineState.parseFrom(checkpoint.machineState()).getHistoryId();

@@ -304,7 +304,7 @@ public final class SnapshotReceiver implements AutoCloseable {
       }
       boolean checked = incoming.checkpoint().isPresent();
       incoming.write(chunk.getName(), chunk.getOffset(), chunk.getData().asReadOnlyByteBuffer());
-      // A sender of 0.5.0 does not name its history in the call.
+      // The gate also admits a sender whose call says that its history is unknown.
       if (!checked && incoming.checkpoint().isPresent() && history.get().contradicts(MachineState.parseFrom(incoming.checkpoint().get().machineState()).getHistoryId())) {
         throw new IOException(PeerIdentity.HISTORY_MISMATCH);
       }

@@ -64,7 +64,7 @@ public final class SnapshotSender implements Consumer<Message>, AutoCloseable {
   private static final long STALL_SECONDS = 30;
   private static final long INSTALL_SECONDS = 600;
 
-  /** A receiver ends an installation that does not advance. This rate only bounds the wait for one that cannot, such as an older release. */
+  /** A receiver ends an installation that does not advance. This rate only bounds the wait for one that cannot. */
   private static final long INSTALL_BYTES_PER_SECOND_MIN = 256 << 10;
 
   /** The pause after a member has refused a snapshot for a lasting reason, such as a full disk. */

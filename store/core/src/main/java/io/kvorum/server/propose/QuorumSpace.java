@@ -21,8 +21,6 @@ import java.util.function.Supplier;
  *   <li>Each batch of Raft messages reports the space of its sender.
  *   <li>The leader ranks the voters that it has heard within two election timeouts, and adds the
  *       result to its own batches.
- *   <li>A follower of an older release reports nothing and counts as having room, because it raises
- *       the alarm for its own volume. Under an older leader, every member does that.
  * </ol>
  */
 public final class QuorumSpace {
@@ -38,8 +36,8 @@ public final class QuorumSpace {
    */
   private record Report(long freeBytes, long workBytes, boolean stopped, long at, long since) {}
 
-  /** What a member has said about its quorum. An older release has said nothing. */
-  private record Verdict(long from, boolean older, Optional<DiskSpace> space) {}
+  /** What a member has said about its quorum. */
+  private record Verdict(long from, Optional<DiskSpace> space) {}
 
   private final Supplier<DiskSpace> own;
   private final Supplier<RaftStatus> raft;
@@ -49,7 +47,7 @@ public final class QuorumSpace {
   /** Has one report for each peer that this process has heard. */
   private final Map<Long, Report> reports = new ConcurrentHashMap<>();
 
-  private volatile Verdict verdict = new Verdict(0, false, Optional.empty());
+  private volatile Verdict verdict = new Verdict(0, Optional.empty());
 
   /** Creates the view of a member whose own space {@code own} returns. */
   public QuorumSpace(
@@ -90,15 +88,14 @@ public final class QuorumSpace {
     long now = nanoTime.getAsLong();
     Report last = reports.get(from);
     long since = last != null && isFresh(last, now) ? last.since() : now;
-    long freeBytes = batch.hasFreeBytes() ? batch.getFreeBytes() : Long.MAX_VALUE;
     reports.put(
-        from, new Report(freeBytes, batch.getWorkBytes(), batch.getOutOfSpace(), now, since));
+        from, new Report(batch.getFreeBytes(), batch.getWorkBytes(), batch.getOutOfSpace(), now, since));
     if (batch.hasQuorumFreeBytes()) {
       var space =
           new DiskSpace(batch.getQuorumFreeBytes(), batch.getQuorumWorkBytes(), own().keys());
-      verdict = new Verdict(from, false, Optional.of(space));
+      verdict = new Verdict(from, Optional.of(space));
     } else if (from == raft.get().leader()) {
-      verdict = new Verdict(from, !batch.hasFreeBytes(), Optional.empty());
+      verdict = new Verdict(from, Optional.empty());
     }
   }
 
@@ -109,10 +106,7 @@ public final class QuorumSpace {
       return rank(status, own());
     }
     Verdict last = verdict;
-    if (last.from() != status.leader()) {
-      return Optional.empty();
-    }
-    return last.older() ? Optional.of(own()) : last.space();
+    return last.from() == status.leader() ? last.space() : Optional.empty();
   }
 
   private Optional<DiskSpace> rank(RaftStatus status, DiskSpace ownSpace) {

@@ -31,7 +31,9 @@ class ClockOffsetTest {
     List<ClockOffset> peers = new ArrayList<>();
     for (long millis : peerMillis) {
       peers.add(new ClockOffset());
-      peers.getLast().measured(50_000, millis, 50_000, 0);
+      if (millis != 0) {
+        peers.getLast().measured(50_000, millis, 50_000, 0);
+      }
     }
     return ClockOffset.majorityMillis(peers, ownMillis, TimeUnit.SECONDS.toNanos(1));
   }
@@ -45,14 +47,12 @@ class ClockOffsetTest {
         .isEqualTo(21_000);
     assertThat(stamp(99_000, 50_000, 50_000)).as("it has jumped after the probe").isEqualTo(51_000);
     assertThat(stamp(51_000, 20_000, 50_000)).as("one peer is wrong").isEqualTo(51_000);
-    assertThat(stamp(51_000, 20_000, 0)).as("one peer reports no time").isEqualTo(51_000);
+    assertThat(stamp(51_000, 20_000, 0)).as("one peer has not responded").isEqualTo(51_000);
     assertThat(stamp(51_000, 20_000)).as("there are two members").isEqualTo(51_000);
   }
 
   @Test
-  void anEarlierReleaseAndAClockThatStepsBackDuringTheProbeProveNothing() {
-    offset.measured(10_000, 0, 10_100, 0);
-    assertThat(offset.takeWarning(0)).isEmpty();
+  void aClockThatStepsBackDuringTheProbeProvesNothing() {
     offset.measured(90_000, 10_000, 10_100, 0);
     assertThat(offset.takeWarning(0)).isEmpty();
   }

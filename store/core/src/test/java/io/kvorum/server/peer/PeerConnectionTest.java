@@ -108,6 +108,18 @@ class PeerConnectionTest {
   }
 
   @Test
+  void theAcceptanceOfAnOldReleaseEndsTheStream() {
+    reach(State.OPENING);
+
+    calls.getLast().listener.onMessage(StreamEnd.getDefaultInstance());
+    runLoop();
+
+    assertState(State.IDLE);
+    assertThat(heard).containsExactly("ended in IDLE");
+    assertThat(calls.getLast().cancelled).contains("release before 0.8");
+  }
+
+  @Test
   void aFailedDialLeavesTheConnectionClosed() {
     connection =
         connection(
@@ -194,7 +206,7 @@ class PeerConnectionTest {
 
   private final class Recorder implements PeerConnection.Listener {
     @Override
-    public void accepted(PeerConnection which, boolean keepsAlive) {
+    public void accepted(PeerConnection which) {
       heard.add("accepted in " + which.state());
     }
 
@@ -274,7 +286,7 @@ class PeerConnectionTest {
     }
 
     void accept() {
-      listener.onMessage(StreamEnd.getDefaultInstance());
+      listener.onMessage(StreamEnd.newBuilder().setKeepsAlive(true).build());
     }
 
     void end() {

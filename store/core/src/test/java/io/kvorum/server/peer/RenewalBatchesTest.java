@@ -54,7 +54,6 @@ class RenewalBatchesTest implements RenewalBatches.Calls, LeaseLeader {
   private final CompletableFuture<Completion<LeaseKeepAliveResponse>> slow =
       new CompletableFuture<>();
   private volatile ServerCallStreamObserver<LeaseRenewed> served;
-  private volatile boolean older;
   private Server server;
   private ManagedChannel channel;
 
@@ -65,11 +64,7 @@ class RenewalBatchesTest implements RenewalBatches.Calls, LeaseLeader {
           @Override
           public void leaseRenewMany(LeaseRenewals request, StreamObserver<LeaseRenewed> answers) {
             served = (ServerCallStreamObserver<LeaseRenewed>) answers;
-            if (older) {
-              super.leaseRenewMany(request, answers);
-            } else {
-              RenewalBatchResponder.serve(RenewalBatchesTest.this, request, served);
-            }
+            RenewalBatchResponder.serve(RenewalBatchesTest.this, request, served);
           }
         };
     server =
@@ -199,16 +194,6 @@ class RenewalBatchesTest implements RenewalBatches.Calls, LeaseLeader {
     assertThat(outcomes.getFirst()).isNotDone();
     slow.get().done(renewed(SLOW, 0));
     assertThat(outcomes.getFirst().get()).isEqualTo(renewed(SLOW, 0));
-  }
-
-  @Test
-  void aLeaderOfAnOlderReleaseIsAskedForEachAlone() throws Exception {
-    older = true;
-    var outcomes = inOneTurn(1, 2);
-
-    assertThat(outcomes.getFirst().get()).isEqualTo(renewed(1, 10));
-    assertThat(outcomes.getLast().get()).isEqualTo(renewed(2, 20));
-    assertThat(calls).containsExactly("2 to 7", "one to 7", "one to 7");
   }
 
   @Test

@@ -97,17 +97,6 @@ class EntryAdmissionTest {
   }
 
   @Test
-  void anOlderFollowerHasRoomAndAnOlderLeaderLeavesEachMemberToItself() {
-    quorum.heard(2, RaftMessages.getDefaultInstance());
-    assertThat(quorumMib()).contains(1_000L);
-    freeMib = 5;
-    status = FakeNode.status(Role.FOLLOWER, 2, 0, 0, Map.of());
-    assertThat(quorumMib()).isEmpty();
-    quorum.heard(2, RaftMessages.getDefaultInstance());
-    assertThat(quorumMib()).contains(5L);
-  }
-
-  @Test
   void aFollowerUsesItsReserveOnlyIfTheQuorumNeedsIt() {
     freeMib = 7;
     followQuorumWith(500);

@@ -265,7 +265,6 @@ public final class LoadService implements BindableService {
 
   private static String reason(Status status) {
     return switch (status.getCode()) {
-      case UNIMPLEMENTED -> "the member runs a version that does not report its load";
       case DEADLINE_EXCEEDED ->
           "the member did not respond within " + MEMBER_WAIT_SECONDS + " seconds";
       case UNAVAILABLE -> "the member cannot be reached";

@@ -86,7 +86,7 @@ final class Source implements AutoCloseable {
       return new BackupException(Reason.FAILED, endpoint + ": " + reason);
     }
     if (status.getCode() == Status.Code.UNIMPLEMENTED) {
-      return new BackupException(Reason.SOURCE_UNAVAILABLE, endpoint + ": this server does not support backups, because it is not a Kvorum member or too old");
+      return new BackupException(Reason.SOURCE_UNAVAILABLE, endpoint + ": this server does not support backups, because it is not a Kvorum member");
     }
     boolean temporary = TEMPORARY.contains(status.getCode()) || EtcdError.TOO_MANY_REQUESTS.is(status);
     return temporary ? new LostException(endpoint + ": " + reason) : new BackupException(Reason.SOURCE_UNAVAILABLE, endpoint + ": " + reason);

@@ -87,17 +87,14 @@ public final class StatusCommand extends EachMemberCommand {
     }
   }
 
-  /** Any member since 0.6.0 covers the whole cluster. Older ones must not wait for their peers. */
+  /** Any member covers the whole cluster. */
   private static Diagnosis diagnosis(Session session, List<Reply<StatusResponse>> replies)
       throws InterruptedException {
-    TopRequest request = TopRequest.newBuilder().setDiagnose(true).setLocal(true).build();
+    TopRequest request = TopRequest.newBuilder().setDiagnose(true).build();
     for (Reply<StatusResponse> reply : replies) {
       try {
         List<Address> one = List.of(reply.endpoint());
-        var response = session.call(one, Session.Kind.LOCAL_READ, LoadGrpc.getTopMethod(), request);
-        if (response.hasDiagnosis()) {
-          return response.getDiagnosis();
-        }
+        return session.call(one, Session.Kind.LOCAL_READ, LoadGrpc.getTopMethod(), request).getDiagnosis();
       } catch (IOException | StatusRuntimeException refused) {
         // etcd lacks this call, and the status is useful without it.
       }
