@@ -176,13 +176,6 @@ public final class Followed {
     listener.closed();
   }
 
-  /** Reports that the client has lost its read permission, which an open watch does not notice. */
-  public void refused(Status reason) {
-    if (!closed) {
-      failed(route.channel(), reason);
-    }
-  }
-
   private void load(boolean serializable) {
     listener.begin();
     pageSize = PageSize.growingTo(PAGE_KEYS);

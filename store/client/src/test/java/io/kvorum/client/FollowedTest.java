@@ -258,7 +258,9 @@ class FollowedTest {
     put("a/1");
     context.execute(followed::start);
     awaitHeard("1 pairs at 11", "following");
-    context.execute(() -> followed.refused(EtcdError.PERMISSION_DENIED.status()));
+    synchronized (pairs) {
+      watches.getLast().onError(EtcdError.PERMISSION_DENIED.exception());
+    }
     awaitHeard("PERMISSION_DENIED etcdserver: permission denied", "1 pairs at 11", "following");
     synchronized (pairs) {
       tell(

@@ -12,8 +12,6 @@ import io.kvorum.client.Followed;
 import io.kvorum.client.FollowedInstances;
 import io.kvorum.client.InstanceBudget;
 import io.kvorum.client.Route;
-import io.kvorum.protocol.etcdserverpb.KVGrpc;
-import io.kvorum.protocol.etcdserverpb.RangeRequest;
 import io.kvorum.server.agent.registration.RegistrationSettings;
 import io.kvorum.server.agent.saved.SavedState;
 import io.kvorum.server.duty.Duties;
@@ -39,8 +37,6 @@ import java.util.random.RandomGenerator;
  * <ul>
  *   <li>While the cluster is unreachable, the table stays as it is.
  *   <li>When the agent's user loses the permission to read the entries, the table is dropped.
- *       Members before 0.4.0 do not end the watch then, so one key is read every {@value
- *       #CHECK_SECONDS} seconds.
  *   <li>When the agent cannot log in, the table is dropped after a grace period, because a new
  *       password usually reaches the agent later than the cluster.
  *   <li>With a saved state, the table starts with the entries of the agent's previous run. A
@@ -48,8 +44,6 @@ import java.util.random.RandomGenerator;
  * </ul>
  */
 public final class WatchedServices implements ServiceTable, MetricSource, AutoCloseable {
-  private static final long CHECK_SECONDS = 5;
-  private static final long CALL_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
   private static final Log LOG = Log.of(WatchedServices.class);
 
@@ -157,7 +151,6 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
 
   /** Applies what the watch reports to the table. */
   private final class Changes implements FollowedInstances.Listener<ServiceInstance> {
-    private final Channel channel;
     private final Followed followed;
     private final Optional<SavedServices> saving;
 
@@ -167,11 +160,7 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
     private Optional<ScheduledHandle> grace = Optional.empty();
     private int failures;
 
-    /** Identifies the current watch, so that the permission checks of earlier ones end. */
-    private int turn;
-
     Changes(Channel channel) {
-      this.channel = channel;
       Route route = Route.of(channel);
       FollowedInstances<ServiceInstance> instances =
           new FollowedInstances<>(
@@ -291,12 +280,10 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
       }
       failures = 0;
       watching = true;
-      checkLater(++turn);
     }
 
     @Override
     public void compacted(long compactRevision) {
-      turn++;
       watching = false;
       LOG.info(
           "reading all registered services again",
@@ -310,7 +297,6 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
 
     @Override
     public void failed(Status status) {
-      turn++;
       watching = false;
       failures++;
       String reason = Calls.reason(status);
@@ -364,45 +350,10 @@ public final class WatchedServices implements ServiceTable, MetricSource, AutoCl
           prefix);
     }
 
-    private void checkLater(int mine) {
-      queue.schedule(() -> check(mine), CHECK_SECONDS, TimeUnit.SECONDS, timer);
-    }
-
-    private void check(int mine) {
-      if (mine != turn) {
-        return;
-      }
-      RangeRequest first =
-          RangeRequest.newBuilder()
-              .setKey(begin)
-              .setRangeEnd(end)
-              .setLimit(1)
-              .setKeysOnly(true)
-              .setSerializable(true)
-              .build();
-      Calls.unary(channel, KVGrpc.getRangeMethod(), first, CALL_NANOS)
-          .handle(
-              (permitted, failure) -> failure == null ? Status.OK : Status.fromThrowable(failure))
-          .thenAccept(status -> queue.execute(() -> checked(mine, status)));
-    }
-
-    /** The watch notices all failures other than a refusal by itself. */
-    private void checked(int mine, Status status) {
-      if (mine != turn) {
-        return;
-      }
-      if (Calls.isRefusal(status)) {
-        followed.refused(status);
-      } else {
-        checkLater(mine);
-      }
-    }
-
     void close() {
       followed.close();
       duties.cancel("dns-save");
       endGrace();
-      turn++;
     }
   }
 
