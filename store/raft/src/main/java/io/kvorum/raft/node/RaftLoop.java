@@ -266,7 +266,7 @@ final class RaftLoop {
       // Leadership is on its way, or was ours when it was sent, or disk space is short: it waits as our own proposals do, rather than leave its proposer to a time-out.
       inbox.proposals().keep(message);
     } else {
-      // A restore to a time relies on one clock. The sender's own time is only for a leader of an earlier release.
+      // A restore to a time relies on one clock.
       core.step(message.withEntryTime(time.wallMillis()));
     }
   }
