@@ -30,7 +30,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # The upgrade suite builds an earlier release from the history.
+          fetch-depth: 0 # The upgrade suite builds the last release from the history.
           persist-credentials: false
       - uses: ./.github/actions/setup
         with:

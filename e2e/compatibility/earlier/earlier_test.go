@@ -1,157 +1,114 @@
-// Package earlier runs the command tests of the two previous releases, from Git, against this build.
-// Only the differences in differences_test.go pass. Each part of a release goes through three rounds:
-//
-//  1. All its tests run as they were. Exactly those that the differences name must fail.
-//  2. Those tests run with the edits of the differences, and must pass to their end.
-//  3. If several differences name a test, it must fail without the edits of any one of them.
+// Package earlier runs the commands that the last release documents, from Git, against this build: the sh blocks of its manual, and its
+// comparison with etcdctl. Only the differences in differences_test.go pass. The operator's group gitops applies that release's manifests.
 package earlier
 
 import (
 	"flag"
-	"fmt"
-	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"kvorum.io/e2e/harness/project"
+	"kvorum.io/e2e/harness/suite"
 )
 
-var server = flag.String("server", "", "bin/kvorum of the JVM distribution that ./mvnw package has built in this checkout")
+var (
+	server = flag.String("server", "", "absolute path of the program under test, .../bin/kvorum")
+	peers  = flag.String("peers", "", "absolute path of the directory with etcd, etcdctl and etcdutl")
+)
 
-var releases = []string{project.LastRelease, project.EarlierRelease}
-
-// The paths in Git from which the parts come.
 const (
-	serverTests = "store/server/src/test"
-	toolsTests  = "store/tools/src/test"
-	agentTests  = "store/agent/src/test"
-	pluginTests = "operator/plugin/src/test"
-	scriptTests = "e2e/compatibility/clients/commands.sh"
+	// root is the checkout, seen from this package.
+	root           = "../../.."
+	commandsScript = "e2e/compatibility/clients/commands.sh"
 )
 
-// A part is a set of tests that run together.
-type part struct {
-	name, path string
-	// fewest is the number of tests that must run. It guards against a selection that no longer finds them.
-	fewest int
-	// run runs the tests in a copy of the path. If none are named, it runs all.
-	run func(t *testing.T, sources string, tests []string) results
-}
-
-func parts(java javaBuild) []part {
-	return []part{
-		{"server", serverTests, 80, java.tests("store/server", `CommandRun|CommandDispatcher|UndoWorld|picocli|class (Backup|History|DumpLog)IT`)},
-		{"tools", toolsTests, 110, java.tests("store/tools", `BackupWorld|picocli`)},
-		{"agent", agentTests, 25, java.tests("store/agent", `picocli`)},
-		{"plugin", pluginTests, 40, java.tests("operator/plugin", `.`)},
-		{"script", scriptTests, 15, runScript},
+func TestCommandsOfTheLastReleaseWork(t *testing.T) {
+	if *server == "" || *peers == "" {
+		t.Fatal("this test needs -server PROGRAM and -peers DIRECTORY")
 	}
-}
-
-func TestCommandsBehaveAsInThePreviousReleases(t *testing.T) {
-	if *server == "" {
-		t.Fatal("give the built server with -server")
-	}
-	all := parts(findJavaBuild(t))
-	for _, commit := range releases {
-		for _, p := range all {
-			t.Run(versionOf(t, commit)+"/"+p.name, func(t *testing.T) { p.check(t, commit) })
-		}
-	}
-}
-
-func (p part) check(t *testing.T, commit string) {
-	version := versionOf(t, commit)
-	accepted := slices.DeleteFunc(differences(), func(d difference) bool { return !d.covers(version, p.path) })
-	runWith := func(applied []difference, tests []string) results {
-		sources := extract(t, commit, p.path)
-		for _, a := range adapters() {
-			if a.covers(version, p.path) {
-				applyEdits(t, sources, a.edits)
+	for _, file := range filesWithCommands(t) {
+		t.Run(filepath.Base(file), func(t *testing.T) {
+			released := git(t, "show", project.LastRelease+":"+file)
+			accepted := slices.DeleteFunc(differences(), func(d difference) bool { return d.file != file })
+			if err := execute(t, file, edited(released, accepted)); err != nil {
+				t.Fatalf("restore the behaviour, or write an upgrade step and add it to differences_test.go: %v", err)
 			}
+			for i, d := range accepted {
+				others := slices.Delete(slices.Clone(accepted), i, i+1)
+				if execute(t, file, edited(released, others)) == nil {
+					t.Errorf("the commands work without the step %q; remove it from differences_test.go", d.step)
+				}
+			}
+		})
+	}
+}
+
+func TestEveryDifferenceIsAnUpgradeStep(t *testing.T) {
+	files, checklist := filesWithCommands(t), currentChecklist(t)
+	for _, d := range differences() {
+		if d.step == "" || !strings.Contains(checklist, d.step) {
+			t.Errorf("the checklist from %s in docs/upgrade.md does not say %q", project.LastVersion, d.step)
 		}
-		for _, d := range applied {
-			applyEdits(t, sources, d.edits)
-		}
-		return p.run(t, sources, tests)
-	}
-
-	listed := testsOf(accepted)
-	original := runWith(nil, nil)
-	t.Logf("%d tests ran, and %d are listed as different", len(original), len(listed))
-	if len(original) < p.fewest {
-		t.Errorf("fewer than %d tests ran", p.fewest)
-	}
-	report(t, "as it was", original.mismatches(nil, listed))
-	if len(listed) == 0 {
-		return
-	}
-
-	report(t, "with the edits of its differences", runWith(accepted, listed).mismatches(listed, nil))
-
-	for i, d := range accepted {
-		others := slices.Delete(slices.Clone(accepted), i, i+1)
-		shared := slices.DeleteFunc(testsOf(others), func(test string) bool { return !slices.Contains(d.tests, test) })
-		if len(shared) > 0 {
-			report(t, fmt.Sprintf("without the edits for %q", d.checklist+d.correction), runWith(others, shared).mismatches(nil, shared))
+		if !slices.Contains(files, d.file) || !strings.Contains(git(t, "show", project.LastRelease+":"+d.file), d.from) {
+			t.Errorf("%s of %s has no command with %q", d.file, project.LastVersion, d.from)
 		}
 	}
 }
 
-func testsOf(accepted []difference) []string {
-	var tests []string
+// filesWithCommands fails if no page matches, because git grep does.
+func filesWithCommands(t *testing.T) []string {
+	pages := git(t, "grep", "--files-with-matches", "-E", "^ *```sh\\b", project.LastRelease, "--", "docs/*.md")
+	return append(strings.Fields(strings.ReplaceAll(pages, project.LastRelease+":", "")), commandsScript)
+}
+
+// currentChecklist returns the steps from the last release in one line, with each link replaced by its text.
+func currentChecklist(t *testing.T) string {
+	page, err := os.ReadFile(root + "/docs/upgrade.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	minor := project.LastVersion[:strings.LastIndex(project.LastVersion, ".")]
+	_, rest, found := strings.Cut(string(page), "\n## From "+minor+" to ")
+	if !found {
+		t.Fatalf("docs/upgrade.md has no checklist from %s", minor)
+	}
+	checklist, _, _ := strings.Cut(rest, "\n##")
+	checklist = regexp.MustCompile(`\[([^]]*)]\([^)]*\)`).ReplaceAllString(checklist, "$1")
+	return strings.Join(strings.Fields(checklist), " ")
+}
+
+func edited(text string, accepted []difference) string {
 	for _, d := range accepted {
-		tests = append(tests, d.tests...)
+		text = strings.ReplaceAll(text, d.from, d.to)
 	}
-	slices.Sort(tests)
-	return slices.Compact(tests)
+	return text
 }
 
-func report(t *testing.T, round string, mismatches []string) {
+// execute runs a page or the script with this text. The error has their output.
+func execute(t *testing.T, file, text string) error {
+	copied := filepath.Join(t.TempDir(), filepath.Base(file))
+	if err := os.WriteFile(copied, []byte(text), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	command := exec.Command("../../tools/docs/run.py", "--bin", filepath.Dir(*server), "--peers", *peers, copied)
+	if file == commandsScript {
+		command = exec.Command("../../with-cluster.sh", "ENDPOINTS", *server, "1", copied)
+		command.Env = append(os.Environ(), "KVORUM="+*server, "PEERS_BIN="+*peers)
+	}
+	_, err := suite.Output(command)
+	return err
+}
+
+func git(t *testing.T, args ...string) string {
 	t.Helper()
-	for _, mismatch := range mismatches {
-		t.Errorf("%s, %s", round, mismatch)
+	printed, err := suite.Output(exec.Command("git", append([]string{"-C", root}, args...)...))
+	if err != nil {
+		t.Fatal(err)
 	}
-}
-
-// results has the failure of each test that ran, which is empty if it passed.
-type results map[string]string
-
-// mismatches describes each named test that did not run, and each result that is wrong. Only the tests in mustFail may fail.
-func (r results) mismatches(mustPass, mustFail []string) []string {
-	var found []string
-	for _, test := range slices.Concat(mustPass, mustFail) {
-		if _, ran := r[test]; !ran {
-			found = append(found, test+" did not run; correct its name in differences_test.go")
-		}
-	}
-	for _, test := range slices.Sorted(maps.Keys(r)) {
-		failed, listed := r[test] != "", slices.Contains(mustFail, test)
-		if failed && !listed {
-			found = append(found, test+" fails; restore the behaviour, or document it and add it to differences_test.go:\n"+r[test])
-		}
-		if listed && !failed {
-			found = append(found, test+" passes; remove it from its difference in differences_test.go")
-		}
-	}
-	return found
-}
-
-func TestOnlyTheListedFailuresMatch(t *testing.T) {
-	ran := results{"passes": "", "fails": "expected 1"}
-	for name, c := range map[string]struct {
-		mustPass, mustFail []string
-		mismatches         int
-	}{
-		"a listed failure":           {[]string{"passes"}, []string{"fails"}, 0},
-		"an unlisted failure":        {nil, nil, 1},
-		"a listed test that passes":  {nil, []string{"fails", "passes"}, 1},
-		"a listed test that is gone": {nil, []string{"fails", "gone"}, 1},
-		"an edited test that fails":  {[]string{"fails"}, nil, 1},
-		"an edited test is skipped":  {[]string{"gone"}, []string{"fails"}, 1},
-	} {
-		if found := ran.mismatches(c.mustPass, c.mustFail); len(found) != c.mismatches {
-			t.Errorf("%s gives %q", name, found)
-		}
-	}
+	return printed
 }

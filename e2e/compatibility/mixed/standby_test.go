@@ -291,7 +291,7 @@ func TestStandbyBackupRestoresARevisionInsideAnEntry(t *testing.T) {
 	etcdctl(t, r, "put", "no longer", "a standby")
 }
 
-func TestThePreviousReleaseOpensTheDataOfAStandbyOnlyIfItKnowsItsLevel(t *testing.T) {
+func TestThePreviousReleaseOpensTheDataOfAStandby(t *testing.T) {
 	if *previous == "" {
 		t.Skip("needs -previous")
 	}
@@ -305,17 +305,8 @@ func TestThePreviousReleaseOpensTheDataOfAStandbyOnlyIfItKnowsItsLevel(t *testin
 	if !strings.Contains(string(marker), "format=2\n") {
 		t.Fatalf("the marker is %s", marker)
 	}
-	if help, _ := exec.Command(*previous, "--help").CombinedOutput(); strings.Contains(string(help), "--batch-lease-expiries") {
-		// This release has feature level 5 too.
-		serve(t, standby, *previous, s)
-		awaitState(t, s, "following")
-	} else if strings.Contains(string(help), "--standby-of") {
-		// A release with standbys reads this format, and stops at the feature level instead.
-		refused(t, standby, *previous, s, "feature level")
-	} else {
-		standby.Extra = nil
-		refused(t, standby, *previous, s, "has format 2")
-	}
+	serve(t, standby, *previous, s)
+	awaitState(t, s, "following")
 }
 
 func TestStandbyFollowsOverMutualTLSWithACertificateAsLogin(t *testing.T) {

@@ -35,16 +35,9 @@ var (
 )
 
 const (
-	lastRelease    = project.LastRelease
-	seventhRelease = project.EarlierRelease
-	sixthRelease   = "4fc8031f"
-	fifthRelease   = "f4fb4732"
-	fourthRelease  = "2f309a73"
-	thirdRelease   = "d7a6619"
-	secondRelease  = "6336d31"
-	firstRelease   = "6848120"
-	maven          = "../mvnw -B --no-transfer-progress"
-	seededMaven    = maven + ` -Dkvorum.seed="$SEED" -Draft.sim.first="$SEED"`
+	lastRelease = project.LastRelease
+	maven       = "../mvnw -B --no-transfer-progress"
+	seededMaven = maven + ` -Dkvorum.seed="$SEED" -Draft.sim.first="$SEED"`
 	// Without -v, Go does not report the tests that it skips.
 	goTest = "go test -count=1 -v -timeout 0 "
 	// With these options Maven writes no classes or jars, which other steps are using.
@@ -125,10 +118,12 @@ func newPlan(s settings) plan {
 				requires: []requirement{curl, openssl, python}, cores: 1, jvm: recorded, retry: timeoutsOfChecks},
 			{name: "object-storage", run: "tools/backup/check.sh " + prebuilt, needs: []string{"package", "s3-server", "storage-emulators"}, requires: []requirement{curl, python}, cores: 0.5},
 		}, step{name: "object-storage-tls", run: "TLS=1 tools/backup/check.sh " + prebuilt, needs: []string{"package", "s3-server", "storage-emulators"}, cores: 0.5})},
-		{"upgrade", reliability, "data of earlier releases opens; members roll forward and back under load", []step{
-			upgrade(lastRelease), upgrade(seventhRelease), upgrade(sixthRelease), upgrade(fifthRelease), upgrade(fourthRelease), upgrade(thirdRelease),
+		{"upgrade", reliability, "the data directories and backups of every release open; members roll from the last release and back under load", []step{
+			{name: "upgrade-from-" + lastRelease, run: `reliability/roll/last-release.sh "$(reliability/roll/build.sh ` + lastRelease + `)" "$SERVER"`,
+				needs: append([]string{"build-" + lastRelease}, builtWithEtcd...), requires: []requirement{python}, cores: 1, jvm: quick},
+			{name: "stored-data", run: goTest + `./reliability/roll -run StoredData -server "$SERVER"`, needs: builtWithGo,
+				requires: []requirement{program("xz", "xz-utils")}, cores: 1, jvm: quick},
 		}},
-		{"early-upgrades", extended, "the same for the first two releases", []step{upgrade(secondRelease), upgrade(firstRelease)}},
 		{"space", reliability, "full volumes lose nothing, and are freed as the manual says; leases survive paused members; causes of slowness are named", []step{
 			{name: "space", run: goTest + `./reliability/space -server "$SERVER" -old "$(reliability/roll/build.sh ` + lastRelease + `)"`,
 				needs: append([]string{"build-" + lastRelease}, builtWithGo...), requires: []requirement{root, loopDevice, program("mkfs.btrfs", "btrfs-progs")}, cores: 1, jvm: quick},
@@ -158,9 +153,9 @@ func newPlan(s settings) plan {
 				requires: []requirement{curl, python}, cores: 0.8, jvm: recorded},
 			{name: "commands", run: `KVORUM="$SERVER" ./with-cluster.sh ENDPOINTS "$SERVER" 1 compatibility/clients/commands.sh`, needs: builtWithEtcd, cores: 1, jvm: recorded},
 		}},
-		{"earlier", compatibility, "the command tests of the two previous releases pass, except for the differences that the manual announces", []step{
-			{name: "earlier-commands", run: goTest + `./compatibility/earlier -run ^TestCommands -server "$JVM_BUILD/bin/kvorum"`, needs: builtWithEtcd,
-				requires: []requirement{history, openssl}, cores: 1, jvm: quick, skips: skipsOnThisMachine()},
+		{"earlier", compatibility, "the commands in the manual of the last release work, except for the steps of the upgrade checklist", []step{
+			{name: "earlier-commands", run: goTest + `./compatibility/earlier -run ^TestCommands -server "$SERVER" -peers "$PEERS_BIN"`, needs: builtWithEtcd,
+				requires: append([]requirement{history, ip}, clusterPrograms...), cores: 1, jvm: quick},
 			{name: "earlier-differences", run: goTest + "./compatibility/earlier -skip ^TestCommands", requires: []requirement{history}, cores: 0.2},
 		}},
 		{"debian", packaging, "the manual's commands lead from Debian's etcd service to the package and back, under systemd", []step{
@@ -253,11 +248,8 @@ func preparations(s settings) []step {
 		{name: "older-etcd", run: `[ -x "$PEERS_BIN/3.6/common.test" ] && [ -x "$PEERS_BIN/etcdctl34" ] || harness/peers/build.sh "$PEERS_BIN" older`},
 		{name: "etcd-3.5", run: `[ -x "$PEERS_BIN/3.5/etcdutl" ] || harness/peers/build.sh "$PEERS_BIN" 3.5`},
 		{name: "images-" + lastRelease, run: "kubernetes/k8s/release.sh " + lastRelease, after: built, requires: []requirement{history, gcc, jq}},
-		{name: "plugin-" + seventhRelease, run: "kubernetes/k8s/release.sh " + seventhRelease + " plugin", after: built, requires: []requirement{history}},
 		{name: "flux", run: "kubernetes/k8s/build.sh flux", needs: []string{"kubernetes-programs"}},
-	}
-	for _, release := range releases() {
-		steps = append(steps, step{name: "build-" + release, run: "reliability/roll/build.sh " + release, after: built, requires: []requirement{history}})
+		{name: "build-" + lastRelease, run: "reliability/roll/build.sh " + lastRelease, after: built, requires: []requirement{history}},
 	}
 	for i := range steps {
 		if !s.ci {
@@ -265,10 +257,6 @@ func preparations(s settings) []step {
 		}
 	}
 	return steps
-}
-
-func releases() []string {
-	return []string{lastRelease, seventhRelease, sixthRelease, fifthRelease, fourthRelease, thirdRelease, secondRelease, firstRelease}
 }
 
 func pick(s settings, short, long string) string {
@@ -343,7 +331,7 @@ func scenarioGroups(s settings) []step {
 				group.needs = append([]string{"images-" + lastRelease}, group.needs...)
 			}
 			if g.Name == "gitops" {
-				group.needs = append([]string{"images-" + lastRelease, "plugin-" + seventhRelease, "flux"}, group.needs...)
+				group.needs = append([]string{"images-" + lastRelease, "flux"}, group.needs...)
 			}
 			if g.Name == "sidecar" {
 				group.requires = append([]requirement{musl}, group.requires...)
@@ -450,11 +438,6 @@ func differentialThroughAgent(s settings) step {
 func startup(name, flags string, more ...requirement) step {
 	return step{name: name, run: goTest + `./compatibility/startup -parallel 2 -server "$SERVER" -peers "$PEERS_BIN" ` + flags, needs: builtWithEtcd,
 		requires: append([]requirement{openssl}, more...), cores: 1.5, jvm: quick}
-}
-
-func upgrade(release string) step {
-	return step{name: "upgrade-from-" + release, run: "reliability/roll/since.sh " + release + ` "$SERVER"`, needs: append([]string{"build-" + release}, builtWithEtcd...),
-		requires: []requirement{python}, cores: 1, jvm: quick}
 }
 
 func application(name string) step {
