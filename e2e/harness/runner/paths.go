@@ -43,13 +43,13 @@ func furtherRows() []row {
 		{storeCode + "e2e/harness/ e2e/go. e2e/cluster e2e/with-cluster.sh", "differential-3"},
 		{storeCode, "upgrade-from-" + lastRelease},
 		{operatorCode + "README.md images/ e2e/kubernetes/", "real-node"},
-		{storeCode + "e2e/harness/project/", "stored-data"},
 		{storeCode + "e2e/harness/ e2e/go. e2e/cluster e2e/with-cluster.sh", "clientv3 etcdctl"},
 		{storageCode + memberCode, "histories"},
 		{"store/tools/src/main/*/undo/ store/tools/src/main/*/HistoryReplay store/kubernetes/", "k8s-undo"},
 		{"pom.xml .mvn/ store/*pom.xml store/native/ store/*/main/resources/META-INF/ store/*/main/resources/application.", "native-analysis"},
 		{"pom.xml store/*pom.xml", "clientv3 differential-3 gateway hostile upgrade-from-" + lastRelease},
 		{"store/raft/ store/mvcc/ store/core/ store/client/ store/migration/ store/member/ store/repository/ operator/core/ operator/engine/", "java-exhaustive"},
+		{storeCode + "e2e/harness/project/", "stored-data"},
 		{storageCode + memberCode, "histories-snapshots"},
 
 		// The suites' own files.
