@@ -16,8 +16,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
  * Notices when responses come from another history than before. It asks for the {@link HistoryId}
  * in each call, and reports a change before the first message of the new history is delivered.
  *
- * <p>etcd sends no id. Callers that see other evidence, such as a linearizable
- * read below a known revision, report it with {@link #changed}. Thread-safe.
+ * <p>etcd sends no id. Callers that see other evidence, such as a linearizable read below a known
+ * revision, report it with {@link #changed}. Thread-safe.
  */
 public final class HistoryTracker {
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();

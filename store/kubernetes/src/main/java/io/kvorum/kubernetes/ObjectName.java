@@ -107,8 +107,7 @@ public record ObjectName(String group, String resource, String namespace, String
   /** Whether this typed name means or contains a stored one, of a type that is rarely deleted. */
   public boolean covers(ObjectName stored) {
     return means(stored)
-        || (!stored.is(OFTEN_DELETED)
-            && stored.containers().stream().anyMatch(this::means));
+        || (!stored.is(OFTEN_DELETED) && stored.containers().stream().anyMatch(this::means));
   }
 
   /** Returns what the kind may be, in lower case. */

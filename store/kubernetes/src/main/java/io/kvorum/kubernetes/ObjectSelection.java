@@ -44,9 +44,9 @@ public record ObjectSelection(ByteString registry, KeyValue root) {
   }
 
   /**
-   * Estimates the last revision before the deletion began without reading a value. Kubernetes creates nothing in a
-   * namespace that is being deleted, so this finds the end of the last version that saw a creation.
-   * The first version saw its own, which ends the search.
+   * Estimates the last revision before the deletion began without reading a value. Kubernetes
+   * creates nothing in a namespace that is being deleted, so this finds the end of the last version
+   * that saw a creation. The first version saw its own, which ends the search.
    */
   public long estimateBeforeDeletion(long revision, States states)
       throws IOException, InterruptedException {

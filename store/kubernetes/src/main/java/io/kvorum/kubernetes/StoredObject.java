@@ -41,7 +41,8 @@ public final class StoredObject {
 
   /** Recognizes a Secret by its beginning, also if the rest of the JSON is damaged. */
   private static final Pattern JSON_SECRET =
-      Pattern.compile("\\{\\s*(\"apiVersion\"\\s*:\\s*\"v1\"\\s*,\\s*)?\"kind\"\\s*:\\s*\"Secret\"");
+      Pattern.compile(
+          "\\{\\s*(\"apiVersion\"\\s*:\\s*\"v1\"\\s*,\\s*)?\"kind\"\\s*:\\s*\"Secret\"");
 
   private static final int HEAD_BYTES = 512;
   private static final Pattern TYPE = Pattern.compile("[\\w./-]{1,320}");
@@ -262,7 +263,9 @@ public final class StoredObject {
       return Optional.empty();
     }
     return read(node ->
-        node instanceof JsonNode json ? Optional.of(json.tree()) : KubernetesFields.of(apiVersion, kind, envelope().content("raw")));
+        node instanceof JsonNode json
+            ? Optional.of(json.tree())
+            : KubernetesFields.of(apiVersion, kind, envelope().content("raw")));
   }
 
   public ByteString without(String path) {

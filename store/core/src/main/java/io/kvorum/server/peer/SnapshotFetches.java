@@ -19,7 +19,9 @@ final class SnapshotFetches {
 
   private final Map<Long, CompletableFuture<SnapshotCall>> expected = new ConcurrentHashMap<>();
 
-  /** Runs {@code ask}, and waits for the member's call. Returns empty if it does not come in time. */
+  /**
+   * Runs {@code ask}, and waits for the member's call. Returns empty if it does not come in time.
+   */
   Optional<SnapshotCall> await(long member, Runnable ask) throws InterruptedException {
     CompletableFuture<SnapshotCall> call = new CompletableFuture<>();
     expected.put(member, call);

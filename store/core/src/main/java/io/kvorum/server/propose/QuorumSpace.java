@@ -89,7 +89,8 @@ public final class QuorumSpace {
     Report last = reports.get(from);
     long since = last != null && isFresh(last, now) ? last.since() : now;
     reports.put(
-        from, new Report(batch.getFreeBytes(), batch.getWorkBytes(), batch.getOutOfSpace(), now, since));
+        from,
+        new Report(batch.getFreeBytes(), batch.getWorkBytes(), batch.getOutOfSpace(), now, since));
     if (batch.hasQuorumFreeBytes()) {
       var space =
           new DiskSpace(batch.getQuorumFreeBytes(), batch.getQuorumWorkBytes(), own().keys());

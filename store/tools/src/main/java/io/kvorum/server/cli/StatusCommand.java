@@ -94,7 +94,9 @@ public final class StatusCommand extends EachMemberCommand {
     for (Reply<StatusResponse> reply : replies) {
       try {
         List<Address> one = List.of(reply.endpoint());
-        return session.call(one, Session.Kind.LOCAL_READ, LoadGrpc.getTopMethod(), request).getDiagnosis();
+        return session
+            .call(one, Session.Kind.LOCAL_READ, LoadGrpc.getTopMethod(), request)
+            .getDiagnosis();
       } catch (IOException | StatusRuntimeException refused) {
         // etcd lacks this call, and the status is useful without it.
       }

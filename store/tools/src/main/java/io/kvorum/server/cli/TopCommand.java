@@ -105,8 +105,7 @@ public final class TopCommand extends ClientCommand {
     } catch (StatusRuntimeException refused) {
       if (refused.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
         throw new IOException(
-            "the endpoint does not report its load; it is etcd or a proxy",
-            refused);
+            "the endpoint does not report its load; it is etcd or a proxy", refused);
       }
       throw refused;
     }
