@@ -29,6 +29,10 @@
       <artifactId>gson</artifactId>
     </dependency>
     <dependency>
+      <groupId>commons-io</groupId>
+      <artifactId>commons-io</artifactId>
+    </dependency>
+    <dependency>
       <!-- The transport is the caller's choice. -->
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty</artifactId>

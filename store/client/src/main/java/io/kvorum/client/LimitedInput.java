@@ -3,8 +3,6 @@ package io.kvorum.client;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Serial;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,14 +57,6 @@ public final class LimitedInput extends InputStream {
     try (InputStream in = new LimitedInput(Files.newInputStream(file), file.toString(), bytesMax)) {
       return in.readAllBytes();
     }
-  }
-
-  /** As {@link #read(Path, int)}, for UTF-8 text. Other content is an error. */
-  public static String readString(Path file, int bytesMax) throws IOException {
-    return StandardCharsets.UTF_8
-        .newDecoder()
-        .decode(ByteBuffer.wrap(read(file, bytesMax)))
-        .toString();
   }
 
   @Override

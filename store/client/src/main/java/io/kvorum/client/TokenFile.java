@@ -18,7 +18,7 @@ public final class TokenFile {
 
   /** Returns the decoded content of such a file. */
   public static String text(Path file) throws IOException {
-    return BomDecoder.decode(LimitedInput.read(file, LimitedInput.TEXT_BYTES_MAX));
+    return TextFile.decode(LimitedInput.read(file, LimitedInput.TEXT_BYTES_MAX));
   }
 
   /** Returns all tokens in the content of such a file. */

@@ -6,7 +6,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import org.junit.jupiter.api.Test;
 
-/** Applications depend on this jar, so it may use only gRPC, the stubs and a JSON library. */
+/** Applications depend on this jar, so it may use only gRPC, the stubs, Gson and Commons IO. */
 class ArchitectureTest {
   @Test
   void it_knows_the_protocol_alone() {
@@ -26,7 +26,8 @@ class ArchitectureTest {
             "io.grpc",
             "io.grpc.stub..",
             "com.google.protobuf..",
-            "com.google.gson..")
+            "com.google.gson..",
+            "org.apache.commons.io..")
         .check(
             new ClassFileImporter()
                 .withImportOption(new ImportOption.DoNotIncludeTests())

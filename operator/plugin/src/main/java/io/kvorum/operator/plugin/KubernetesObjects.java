@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.client.LimitedInput;
+import io.kvorum.client.TextFile;
 import io.kvorum.operator.crd.KvorumBackup;
 import io.kvorum.operator.crd.KvorumCluster;
 import io.kvorum.operator.crd.KvorumOperation;
@@ -77,7 +78,7 @@ final class KubernetesObjects implements Objects {
 
   private static String read(Path file) {
     try {
-      return LimitedInput.readString(file, LimitedInput.PEM_BYTES_MAX);
+      return TextFile.read(file, LimitedInput.PEM_BYTES_MAX);
     } catch (LimitedInput.TooLargeException e) {
       throw new PluginException(e.getMessage());
     } catch (IOException e) {

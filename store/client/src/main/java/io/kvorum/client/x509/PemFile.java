@@ -1,9 +1,8 @@
 package io.kvorum.client.x509;
 
+import io.kvorum.client.TextFile;
 import java.io.IOException;
 import java.math.BigInteger;
-import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.PublicKey;
@@ -66,7 +65,7 @@ public final class PemFile {
   public PemFile(String name, byte[] content) {
     this.name = name;
     this.content = content;
-    String text = new String(content, encoding(content));
+    String text = TextFile.decode(content);
     Matcher found = BLOCK.matcher(text);
     int end = 0;
     while (found.find()) {
@@ -85,11 +84,6 @@ public final class PemFile {
   public static String encode(String type, byte[] der) {
     String lines = Base64.getMimeEncoder(LINE_CHARS, new byte[] {'\n'}).encodeToString(der);
     return "-----BEGIN " + type + "-----\n" + lines + "\n-----END " + type + "-----\n";
-  }
-
-  private static Charset encoding(byte[] content) {
-    int mark = content.length < 2 ? 0 : (content[0] & 0xff) << 8 | (content[1] & 0xff);
-    return mark == 0xfeff || mark == 0xfffe ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
   }
 
   /** Returns the certificates in the order of the file. There is at least one. */

@@ -3,6 +3,7 @@ package io.kvorum.server.base;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.client.TextFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

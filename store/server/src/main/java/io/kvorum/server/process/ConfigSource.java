@@ -1,7 +1,7 @@
 package io.kvorum.server.process;
 
+import io.kvorum.client.TextFile;
 import io.kvorum.server.base.FileIdentity;
-import io.kvorum.server.base.TextFile;
 import io.kvorum.server.config.ConfigParser;
 import io.kvorum.server.config.CurrentConfig;
 import io.kvorum.server.config.FlagTable;

@@ -1,8 +1,8 @@
 package io.kvorum.server.process;
 
 import io.kvorum.client.LimitedInput;
+import io.kvorum.client.TextFile;
 import io.kvorum.server.auth.RequiredAuth;
-import io.kvorum.server.base.TextFile;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.runtime.directory.StartException;
 import java.io.IOException;

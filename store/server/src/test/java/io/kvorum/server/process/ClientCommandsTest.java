@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.kvorum.client.TextFile;
 import io.kvorum.client.x509.Der;
 import io.kvorum.protocol.etcdserverpb.AlarmRequest;
 import io.kvorum.protocol.etcdserverpb.AlarmType;
@@ -12,7 +13,6 @@ import io.kvorum.protocol.etcdserverpb.AuthGrpc;
 import io.kvorum.protocol.etcdserverpb.AuthUserAddRequest;
 import io.kvorum.protocol.etcdserverpb.AuthUserGrantRoleRequest;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
-import io.kvorum.server.base.TextFile;
 import io.kvorum.server.config.ConfigParser;
 import io.kvorum.server.config.CurrentConfig;
 import io.kvorum.server.config.FlagTable;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
+import io.kvorum.client.TextFile;
 import io.kvorum.server.agent.AgentCommand;
-import io.kvorum.server.base.TextFile;
 import io.kvorum.server.cli.CommandContext;
 import io.kvorum.server.config.ConfigParser;
 import io.kvorum.server.config.FlagTable;

@@ -1,5 +1,6 @@
 package io.kvorum.server.offline;
 
+import io.kvorum.client.PasswordFile;
 import io.kvorum.mvcc.WorkListener;
 import io.kvorum.mvcc.WorkStep;
 import io.kvorum.protocol.internal.MachineState;
@@ -10,7 +11,6 @@ import io.kvorum.server.backup.InputAdvice;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.ObjectStore;
 import io.kvorum.server.backup.repository.cloud.Destination;
-import io.kvorum.server.base.TextFile;
 import io.kvorum.server.cli.OutputOptions;
 import io.kvorum.server.cluster.BootstrapException;
 import io.kvorum.server.cluster.Genesis;
@@ -175,7 +175,7 @@ public final class ImportCommand implements Callable<Integer> {
     if (rootPasswordFile == null) {
       return auth -> auth;
     }
-    String password = TextFile.password(rootPasswordFile);
+    String password = new PasswordFile(rootPasswordFile).read();
     return auth -> RootPassword.set(auth, password, genesis.clusterId());
   }
 

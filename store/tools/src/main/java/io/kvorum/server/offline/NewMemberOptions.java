@@ -1,6 +1,6 @@
 package io.kvorum.server.offline;
 
-import io.kvorum.server.base.TextFile;
+import io.kvorum.client.TextFile;
 import io.kvorum.server.cluster.Bootstrap;
 import io.kvorum.server.cluster.BootstrapException;
 import io.kvorum.server.cluster.ClusterFlags;

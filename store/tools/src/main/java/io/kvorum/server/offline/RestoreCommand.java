@@ -2,8 +2,9 @@ package io.kvorum.server.offline;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import io.kvorum.client.LimitedInput;
+import io.kvorum.client.PasswordFile;
 import io.kvorum.client.PointInTime;
+import io.kvorum.client.TextFile;
 import io.kvorum.files.CheckedFiles;
 import io.kvorum.protocol.internal.MachineState;
 import io.kvorum.server.auth.RootPassword;
@@ -16,7 +17,6 @@ import io.kvorum.server.backup.Selection;
 import io.kvorum.server.backup.TimeCheck;
 import io.kvorum.server.backup.repository.Repository;
 import io.kvorum.server.backup.repository.Target;
-import io.kvorum.server.base.TextFile;
 import io.kvorum.server.cluster.BootstrapException;
 import io.kvorum.server.cluster.Genesis;
 import io.kvorum.server.cluster.MemberIds;
@@ -112,7 +112,7 @@ public final class RestoreCommand extends RepositoryCommand {
     if (!CheckedFiles.exists(note)) {
       return null;
     }
-    String[] lines = LimitedInput.readString(note, LimitedInput.TEXT_BYTES_MAX).split("\n", 2);
+    String[] lines = TextFile.read(note).split("\n", 2);
     if (lines.length < 2 || !lines[0].equals(asked)) {
       return null;
     }
@@ -157,7 +157,7 @@ public final class RestoreCommand extends RepositoryCommand {
     if (rootPasswordFile == null) {
       return restored;
     }
-    String password = TextFile.password(rootPasswordFile);
+    String password = new PasswordFile(rootPasswordFile).read();
     MachineState state = restored.state();
     MachineState changed = state.toBuilder().setAuth(RootPassword.set(state.getAuth(), password, genesis.clusterId())).build();
     return new Restoring.Restored(restored.revision(), restored.hash(), restored.index(), restored.compared(), changed);

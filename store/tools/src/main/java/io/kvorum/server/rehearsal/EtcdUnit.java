@@ -1,7 +1,7 @@
 package io.kvorum.server.rehearsal;
 
+import io.kvorum.client.TextFile;
 import io.kvorum.files.CheckedFiles;
-import io.kvorum.server.base.TextFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -12,6 +12,7 @@ import io.kvorum.client.Credentials;
 import io.kvorum.client.LimitedInput;
 import io.kvorum.client.PasswordFile;
 import io.kvorum.client.SrvRecords;
+import io.kvorum.client.TextFile;
 import io.kvorum.operator.shared.grpc.StoreAccess;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -207,6 +208,6 @@ public final class ConsoleCommand implements Callable<Integer> {
     if (file != null && (!Files.isReadable(file) || Files.isDirectory(file))) {
       throw new IOException("cannot read " + file);
     }
-    return file == null ? "" : LimitedInput.readString(file, bytesMax);
+    return file == null ? "" : TextFile.read(file, bytesMax);
   }
 }

@@ -1,6 +1,6 @@
 package io.kvorum.operator.runtime.local;
 
-import io.kvorum.client.LimitedInput;
+import io.kvorum.client.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -12,6 +12,6 @@ final class StateFile {
   private StateFile() {}
 
   static String read(Path file) throws IOException {
-    return LimitedInput.readString(file, BYTES_MAX);
+    return TextFile.read(file, BYTES_MAX);
   }
 }

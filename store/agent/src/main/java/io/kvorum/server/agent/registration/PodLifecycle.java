@@ -3,7 +3,7 @@ package io.kvorum.server.agent.registration;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
-import io.kvorum.client.LimitedInput;
+import io.kvorum.client.TextFile;
 import io.kvorum.client.registration.Reason;
 import io.kvorum.files.CheckedFiles;
 import io.kvorum.server.agent.registration.Registrar.Obstacle;
@@ -58,7 +58,7 @@ public final class PodLifecycle {
   }
 
   private void readLabel() throws IOException {
-    String label = LimitedInput.readString(settings.labelFile(), LimitedInput.TEXT_BYTES_MAX);
+    String label = TextFile.read(settings.labelFile());
     labelled = label.strip().equals(settings.label());
     registrar.setLabelled(labelled);
   }

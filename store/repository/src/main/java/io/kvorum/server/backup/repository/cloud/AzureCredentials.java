@@ -3,6 +3,7 @@ package io.kvorum.server.backup.repository.cloud;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.client.LimitedInput;
+import io.kvorum.client.TextFile;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.FileErrorText;
@@ -108,7 +109,7 @@ final class AzureCredentials {
               "client_id", options.variable("AZURE_CLIENT_ID"),
               "client_assertion_type", "urn:ietf:params:oauth:client-assertion-type:jwt-bearer",
               "client_assertion",
-                  LimitedInput.readString(file, LimitedInput.TEXT_BYTES_MAX).strip());
+                  TextFile.read(file).strip());
       return new RestRequest("POST", url)
           .body("application/x-www-form-urlencoded", RestRequest.form(form).getBytes(UTF_8));
     } catch (LimitedInput.TooLargeException e) {

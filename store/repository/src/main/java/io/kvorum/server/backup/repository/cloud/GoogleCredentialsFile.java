@@ -1,9 +1,11 @@
 package io.kvorum.server.backup.repository.cloud;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.api.client.http.javanet.NetHttpTransport;
 import com.google.auth.oauth2.GoogleCredentials;
 import com.google.common.base.Throwables;
-import io.kvorum.client.LimitedInput;
+import io.kvorum.client.TextFile;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.FileErrorText;
 import io.kvorum.server.backup.repository.RateLimit;
@@ -46,7 +48,7 @@ final class GoogleCredentialsFile implements RestClient.Signer {
   private void sign(RestRequest request, int attempt) throws BackupException {
     try {
       if (credentials == null) {
-        var json = new ByteArrayInputStream(LimitedInput.read(file, LimitedInput.TEXT_BYTES_MAX));
+        var json = new ByteArrayInputStream(TextFile.read(file).getBytes(UTF_8));
         credentials =
             GoogleCredentials.fromStream(json, transport::build)
                 .createScoped("https://www.googleapis.com/auth/cloud-platform");

@@ -1,13 +1,15 @@
 package io.kvorum.server.backup.repository.cloud;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.kvorum.client.LimitedInput;
 import io.kvorum.client.SystemAuthorities;
+import io.kvorum.client.TextFile;
 import io.kvorum.client.x509.PemFile;
 import io.kvorum.client.x509.ServerTrust;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.FileErrorText;
-import io.kvorum.server.base.TextFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -71,8 +73,10 @@ final class StorageTrust {
       return new PemFile(file.toString(), content).certificates();
     } catch (IOException notPem) {
       // Unlike other CA files, this one may also be DER or PKCS #7.
+      String text = TextFile.decode(content);
+      byte[] encoded = text.contains("-----BEGIN ") ? text.getBytes(UTF_8) : content;
       return CertificateFactory.getInstance("X.509")
-          .generateCertificates(new ByteArrayInputStream(TextFile.unmarked(content)));
+          .generateCertificates(new ByteArrayInputStream(encoded));
     }
   }
 

@@ -1,4 +1,4 @@
-package io.kvorum.server.base;
+package io.kvorum.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -42,30 +42,20 @@ class TextFileTest {
 
   @Test
   void a_password_is_all_but_the_white_space_at_its_ends_and_never_nothing() throws IOException {
-    assertThat(TextFile.password(saved(MARK + " a pässword \r\n\r\n", StandardCharsets.UTF_16LE)))
+    assertThat(new PasswordFile(saved(MARK + " a pässword \r\n\r\n", StandardCharsets.UTF_16LE)).read())
         .isEqualTo("a pässword");
     for (String nothing : new String[] {"", "\n", MARK + "\r\n"}) {
       Path file = saved(nothing, StandardCharsets.UTF_8);
-      assertThatThrownBy(() -> TextFile.password(file))
+      assertThatThrownBy(() -> new PasswordFile(file).read())
           .isInstanceOf(IOException.class)
           .hasMessage(file + ": the file is empty; it must contain a password");
     }
   }
 
   @Test
-  void bytes_lose_the_mark_and_what_it_says_and_others_stay() {
-    byte[] text = TEXT.getBytes(StandardCharsets.UTF_8);
-    for (Charset encoding :
-        new Charset[] {
-          StandardCharsets.UTF_8, StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE
-        }) {
-      assertThat(TextFile.unmarked((MARK + TEXT).getBytes(encoding)))
-          .as(encoding.name())
-          .isEqualTo(text);
-    }
-    for (byte[] other :
-        new byte[][] {text, {}, {(byte) 0xFE}, {0x30, (byte) 0x82, (byte) 0xFF, (byte) 0xFE}}) {
-      assertThat(TextFile.unmarked(other)).isEqualTo(other);
-    }
+  void decoding_tolerates_a_comment_in_another_encoding() {
+    assertThat(TextFile.decode("# für\nkey".getBytes(StandardCharsets.ISO_8859_1)))
+        .isEqualTo("# f\uFFFDr\nkey");
+    assertThat(TextFile.decode(new byte[0])).isEmpty();
   }
 }
