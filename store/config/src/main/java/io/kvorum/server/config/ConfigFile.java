@@ -12,11 +12,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import org.yaml.snakeyaml.error.YAMLException;
-import org.yaml.snakeyaml.nodes.MappingNode;
-import org.yaml.snakeyaml.nodes.Node;
-import org.yaml.snakeyaml.nodes.ScalarNode;
-import org.yaml.snakeyaml.nodes.SequenceNode;
+import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
+import org.snakeyaml.engine.v2.nodes.MappingNode;
+import org.snakeyaml.engine.v2.nodes.Node;
+import org.snakeyaml.engine.v2.nodes.ScalarNode;
+import org.snakeyaml.engine.v2.nodes.SequenceNode;
 
 /**
  * Reads etcd's YAML configuration file. Its keys are the names of flags, apart from a few sections.
@@ -97,9 +97,9 @@ final class ConfigFile {
     YamlDocument document;
     try {
       document = YamlDocument.parse(file, yaml);
-    } catch (YAMLException e) {
+    } catch (YamlEngineException e) {
       throw new ConfigException(
-          "error converting YAML to JSON: yaml: " + YamlDocument.reason(e) + hint);
+          "error converting YAML to JSON: yaml: " + YamlDocument.reason(e, yaml) + hint);
     }
     if (document.hasMore()) {
       notices.add(

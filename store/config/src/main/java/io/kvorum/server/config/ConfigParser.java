@@ -114,7 +114,7 @@ public final class ConfigParser {
   private FlagValues fromFile(String file, List<Notice> notices) throws ConfigException {
     FlagValues values = new FlagValues(table, true);
     try {
-      String yaml = YamlDialect.normalize(files.read(Path.of(file)));
+      String yaml = files.read(Path.of(file));
       new ConfigFile(table, values, notices).read(file, yaml);
       FormerReading.apply(yaml, table, values, notices);
     } catch (IOException e) {

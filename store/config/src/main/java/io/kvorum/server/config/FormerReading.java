@@ -11,6 +11,12 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.snakeyaml.engine.v2.api.DumpSettings;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.api.lowlevel.Parse;
+import org.snakeyaml.engine.v2.api.lowlevel.Present;
+import org.snakeyaml.engine.v2.events.Event;
+import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
@@ -81,8 +87,12 @@ final class FormerReading {
   private static Map<String, String> read(String yaml) {
     Object root;
     try {
-      root = new Yaml(new SafeConstructor(new LoaderOptions())).load(yaml);
-    } catch (YAMLException | IllegalArgumentException | ClassCastException refused) {
+      // Only the library of those releases has their types. It refuses some tabs and escapes, which
+      // the present library leaves out when it writes the same document again.
+      Iterable<Event> events = new Parse(LoadSettings.builder().build()).parseString(yaml);
+      String plain = new Present(DumpSettings.builder().build()).emitToString(events.iterator());
+      root = new Yaml(new SafeConstructor(new LoaderOptions())).load(plain);
+    } catch (YamlEngineException | YAMLException | IllegalArgumentException | ClassCastException refused) {
       return Map.of();
     }
     Map<String, Object> bySpelling = new TreeMap<>();

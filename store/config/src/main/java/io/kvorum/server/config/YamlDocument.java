@@ -2,23 +2,27 @@ package io.kvorum.server.config;
 
 import io.kvorum.client.Redaction;
 import java.util.Optional;
-import org.yaml.snakeyaml.LoaderOptions;
-import org.yaml.snakeyaml.composer.Composer;
-import org.yaml.snakeyaml.error.MarkedYAMLException;
-import org.yaml.snakeyaml.error.YAMLException;
-import org.yaml.snakeyaml.events.Event;
-import org.yaml.snakeyaml.events.NodeEvent;
-import org.yaml.snakeyaml.nodes.Node;
-import org.yaml.snakeyaml.nodes.NodeId;
-import org.yaml.snakeyaml.nodes.Tag;
-import org.yaml.snakeyaml.parser.Parser;
-import org.yaml.snakeyaml.parser.ParserImpl;
-import org.yaml.snakeyaml.reader.StreamReader;
-import org.yaml.snakeyaml.resolver.Resolver;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.composer.Composer;
+import org.snakeyaml.engine.v2.events.CollectionEndEvent;
+import org.snakeyaml.engine.v2.events.CollectionStartEvent;
+import org.snakeyaml.engine.v2.events.Event;
+import org.snakeyaml.engine.v2.events.NodeEvent;
+import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
+import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
+import org.snakeyaml.engine.v2.nodes.Node;
+import org.snakeyaml.engine.v2.nodes.Tag;
+import org.snakeyaml.engine.v2.parser.Parser;
+import org.snakeyaml.engine.v2.parser.ParserImpl;
+import org.snakeyaml.engine.v2.resolver.ScalarResolver;
+import org.snakeyaml.engine.v2.scanner.StreamReader;
+import org.snakeyaml.engine.v2.schema.FailsafeSchema;
 
 /**
  * The first document of a YAML file, which is the only one that etcd reads. Its scalars are kept as
- * text, because their meaning depends on the option.
+ * text, because their meaning depends on the option, and on etcd's version of YAML.
  *
  * @param root empty if the document has no content
  * @param hasMore whether the file has content after this document
@@ -30,61 +34,83 @@ record YamlDocument(Optional<Node> root, boolean hasMore) {
   /** The tag of a scalar that has neither quotes nor a tag of its own. */
   static final Tag PLAIN = new Tag("!plain");
 
+  private static final int DEPTH_MAX = 50;
+
+  /** These end a line in etcd's YAML 1.1, but not in YAML 1.2, so they would change values. */
+  private static final Pattern FORMER_LINE_BREAK = Pattern.compile("[\\x{85}\\x{2028}\\x{2029}]");
+
   /**
    * Parses the text of a file.
    *
-   * @throws YAMLException if the first document is malformed or too large
+   * @throws YamlEngineException if the first document is malformed or too large
    */
   static YamlDocument parse(String file, String text) {
-    LoaderOptions options = new LoaderOptions();
+    Matcher lineBreak = FORMER_LINE_BREAK.matcher(text);
+    if (lineBreak.find()) {
+      throw new YamlEngineException(
+          "line %d: found the unusual line break U+%04X; replace it with a plain one"
+              .formatted(
+                  text.substring(0, lineBreak.end()).lines().count(),
+                  text.codePointAt(lineBreak.start())));
+    }
     // No object is constructed from a tag, and no alias is expanded here.
-    options.setTagInspector(_ -> true);
-    options.setMaxAliasesForCollections(VALUES_MAX);
-    Parser events = new Counted(file, new ParserImpl(new StreamReader(text), options));
-    Composer documents = new Composer(events, new Untyped(), options);
+    LoadSettings settings =
+        LoadSettings.builder()
+            .setSchema(new Untyped())
+            .setAllowNonScalarKeys(true)
+            .setMaxAliasesForCollections(VALUES_MAX)
+            .build();
+    Parser events = new ParserImpl(settings, new StreamReader(settings, text));
+    Composer documents = new Composer(settings, new Limited(file, events));
     Optional<Node> root = next(documents);
     try {
       boolean hasMore = false;
-      while (!hasMore && documents.checkNode()) {
+      while (!hasMore && documents.hasNext()) {
         hasMore = next(documents).isPresent();
       }
       return new YamlDocument(root, hasMore);
-    } catch (YAMLException unread) {
+    } catch (YamlEngineException unread) {
       return new YamlDocument(root, true);
     }
   }
 
   private static Optional<Node> next(Composer documents) {
-    return documents.checkNode()
-        ? Optional.of(documents.getNode()).filter(node -> !YamlScalar.isNull(node))
+    return documents.hasNext()
+        ? Optional.of(documents.next()).filter(node -> !YamlScalar.isNull(node))
         : Optional.empty();
   }
 
-  /** Describes an error in etcd's form: the line, and what is wrong there. */
-  static String reason(YAMLException broken) {
-    if (!(broken instanceof MarkedYAMLException marked) || marked.getProblemMark() == null) {
+  /** Describes an error in this text in etcd's form: the line, and what is wrong there. */
+  static String reason(YamlEngineException broken, String text) {
+    if (!(broken instanceof MarkedYamlEngineException marked)
+        || marked.getProblemMark().isEmpty()) {
       return Redaction.yamlProblem(broken.getMessage().lines().findFirst().orElse(""));
     }
+    int line = marked.getProblemMark().get().getLine();
+    String content = text.lines().skip(line).findFirst().orElse("");
+    // Only JSON may be indented with tabs.
     String problem =
-        marked.getProblem().contains("\\t(TAB)")
+        content.matches(" *\t.*") && !text.stripLeading().startsWith("{")
             ? "found a tab character that violates indentation"
             : Redaction.yamlProblem(marked.getProblem());
-    return "line " + (marked.getProblemMark().getLine() + 1) + ": " + problem;
+    return "line " + (line + 1) + ": " + problem;
   }
 
-  private static final class Untyped extends Resolver {
+  private static final class Untyped extends FailsafeSchema {
     @Override
-    public Tag resolve(NodeId kind, String value, boolean implicit) {
-      return kind == NodeId.scalar && implicit ? PLAIN : super.resolve(kind, value, implicit);
+    public ScalarResolver getScalarResolver() {
+      return (_, isPlain) -> isPlain ? PLAIN : Tag.STR;
     }
   }
 
-  private static final class Counted implements Parser {
+  /** The library limits neither the number of values nor the depth of its recursion. */
+  private static final class Limited implements Parser {
     private final String file;
     private final Parser parser;
     private int values;
+    private int depth;
 
-    Counted(String file, Parser parser) {
+    Limited(String file, Parser parser) {
       this.file = file;
       this.parser = parser;
     }
@@ -100,11 +126,22 @@ record YamlDocument(Optional<Node> root, boolean hasMore) {
     }
 
     @Override
-    public Event getEvent() {
-      Event event = parser.getEvent();
+    public boolean hasNext() {
+      return parser.hasNext();
+    }
+
+    @Override
+    public Event next() {
+      Event event = parser.next();
       if (event instanceof NodeEvent && ++values > VALUES_MAX) {
-        throw new YAMLException(
+        throw new YamlEngineException(
             file + " has more than the limit of " + VALUES_MAX + " keys and values");
+      }
+      if (event instanceof CollectionStartEvent && ++depth > DEPTH_MAX) {
+        throw new YamlEngineException(file + " is nested more than " + DEPTH_MAX + " levels deep");
+      }
+      if (event instanceof CollectionEndEvent) {
+        depth--;
       }
       return event;
     }

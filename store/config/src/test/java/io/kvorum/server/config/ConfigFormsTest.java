@@ -108,8 +108,22 @@ class ConfigFormsTest {
   void tabsAndBackslashesInsideValuesAreKept() {
     assertThat(config("initial-cluster-token:\t|\t\n  key:\tvalue\n  \t\\'\n").cluster().token())
         .isEqualTo("key:\tvalue\n\t\\'\n");
-    assertThat(config("# \uD83D\uDE00\ninitial-cluster-token:\t\"a\t\\'\\\\'\"").cluster().token())
+    assertThat(config("# \uD83D\uDE00\ninitial-cluster-token:\t\"a\t'\\\\'\"").cluster().token())
         .isEqualTo("a\t'\\'");
+  }
+
+  @Test
+  void aFormThatOnlyEtcdsParserReadsIsRefusedWithItsCause() {
+    assertThat(refusal("name: \"it\\'s\"")).contains("line 1: found unknown escape character '");
+    assertThat(refusal("cors: a,\n  \tb\n")).contains("line 2: found a tab character");
+    assertThat(refusal("name: m\n# a comment\u2028data-dir: d\n"))
+        .contains("line 2: found the unusual line break U+2028");
+  }
+
+  @Test
+  void deepNestingIsRefused() {
+    assertThat(config("other: " + "[".repeat(49) + "]".repeat(49)).options().given()).isEmpty();
+    assertThat(refusal("other: " + "[".repeat(19_000))).contains("more than 50 levels deep");
   }
 
   @ParameterizedTest
@@ -164,5 +178,6 @@ class ConfigFormsTest {
   @Test
   void aRecoveryTokenKeepsTheMeaningThatEarlierReleasesGaveIt() {
     assertThat(config("force-new-cluster-token: 010").cluster().forceNewToken()).isEqualTo("8");
+    assertThat(config("force-new-cluster-token:\t010").cluster().forceNewToken()).isEqualTo("8");
   }
 }
