@@ -1,7 +1,6 @@
 package io.kvorum.server.process;
 
 import io.kvorum.client.TextFile;
-import io.kvorum.server.base.FileIdentity;
 import io.kvorum.server.config.ConfigParser;
 import io.kvorum.server.config.CurrentConfig;
 import io.kvorum.server.config.FlagTable;
@@ -76,7 +75,7 @@ final class ConfigSource implements ConfigParser.FileReader {
         if (evidence.isPresent()) {
           throw new IllegalArgumentException(
               "the configuration file "
-                  + next.text.identity().realPath()
+                  + next.text.realPath()
                   + " looks half-written, because "
                   + evidence.get()
                   + "; reload when it is complete, or, if it is, add a last line with three dots"
@@ -89,8 +88,8 @@ final class ConfigSource implements ConfigParser.FileReader {
 
     private String read(Path file) throws IOException {
       // In this order, a replacement in between cannot make the earlier file look replaced.
-      FileIdentity identity = FileIdentity.of(file);
-      read = Optional.of(new ConfigText(TextFile.read(file), identity));
+      Path realPath = Files.isRegularFile(file) ? file.toRealPath() : file;
+      read = Optional.of(new ConfigText(TextFile.read(file), realPath));
       return read.get().text();
     }
   }

@@ -59,61 +59,39 @@ class HalfWrittenConfigTest {
   }
 
   @Test
-  void theSameKeyInAnEarlierSectionIsNotTakenForTheEnd() throws IOException {
-    String section = "-transport-security:\n  client-cert-auth: false\n";
-    start(HEAD + "client" + section + QUOTA + "peer" + section);
-    assertThatThrownBy(() -> rewrite("# Edited.\n" + HEAD + "client" + section))
-        .hasMessageContaining("its former end is missing");
-  }
-
-  @Test
-  void aReplacementThatIsEmptyOrCutWithinALineIsRefusedWithAdvice() throws IOException {
-    start(WHOLE);
-    assertThatThrownBy(() -> replace(""))
-        .hasMessageContainingAll("member.yaml looks half-written", "it is empty", "(...)");
-    assertThatThrownBy(() -> replace(HEAD + "quota-backend-bytes: 8589"))
-        .hasMessageContaining("no line break");
-  }
-
-  @Test
-  void aReplacementThatIsCutWithinALastLineWithoutALineBreakIsRefused() throws IOException {
+  void anEditedValueThatIsCutIsRefusedAlthoughTheFileNeverHadAFinalLineBreak() throws IOException {
     start(WHOLE.strip());
-    assertThatThrownBy(() -> replace(HEAD + "quota-backend-bytes: 85899345"))
-        .hasMessageContaining("its former end is missing");
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {HEAD + "quota-backend-bytes:\n", "quota-backend-bytes: 1\nname: a\n"})
-  void aFileThatLosesAnOptionMustEndAsBefore(String cut) throws IOException {
-    start(WHOLE);
-    assertThatThrownBy(() -> rewrite(cut)).hasMessageContaining("its former end is missing");
+    assertThatThrownBy(() -> rewrite(HEAD + "quota-backend-bytes: 171"))
+        .hasMessageContaining("its last line has no line break");
   }
 
   @Test
-  void oneEditCanRemoveAnOptionAndAppendAnother() throws IOException {
-    start(WHOLE);
-    assertThat(rewrite("name: a\n" + QUOTA + "max-txn-ops: 64\n"))
-        .containsExactlyInAnyOrder("max-learners=", "max-txn-ops=64");
+  void anEditedListThatIsCutIsRefused() throws IOException {
+    start(WHOLE + "user-rate-limits:\n  - alice=10\n  - bob=20\n");
+    assertThatThrownBy(() -> rewrite(WHOLE + "user-rate-limits:\n  - alice=15\n"))
+        .hasMessageContaining("it lacks user-rate-limits or one of its items");
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {HEAD + "# " + QUOTA, HEAD + "...\n", "{name: a, max-learners: 2}"})
-  void theLastOptionCanBeRemovedInPlace(String text) throws IOException {
+  @ValueSource(strings = {HEAD, HEAD + "quota-backend-bytes:\n", HEAD + "# " + QUOTA})
+  void aFileThatLosesAnOptionIsRefusedWithAdvice(String text) throws IOException {
+    start(WHOLE);
+    assertThatThrownBy(() -> replace(text))
+        .hasMessageContainingAll(
+            "member.yaml looks half-written", "it lacks quota-backend-bytes", "(...)");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        HEAD + "...\n",
+        HEAD + "...",
+        HEAD + "...\r\n\r\n# The end.\r\n",
+        "{name: a, max-learners: 2}"
+      })
+  void aFileThatMarksItsEndMayRemoveAnOption(String text) throws IOException {
     start(WHOLE);
     assertThat(rewrite(text)).containsExactly("quota-backend-bytes=");
-  }
-
-  @Test
-  void aReplacementNeedsNoMarkerToRemoveTheLastOption() throws IOException {
-    start(WHOLE);
-    assertThat(replace(HEAD)).containsExactly("quota-backend-bytes=");
-  }
-
-  @Test
-  void aNewFileThatLacksSeveralOfTheLastOptionsIsRefused() throws IOException {
-    start(WHOLE + "max-txn-ops: 64\n");
-    assertThatThrownBy(() -> replace(HEAD)).hasMessageContaining("its former end is missing");
-    assertThat(replace(HEAD + "...\n")).containsExactly("max-txn-ops=", "quota-backend-bytes=");
   }
 
   @Test
@@ -125,26 +103,18 @@ class HalfWrittenConfigTest {
   }
 
   @Test
-  void aReplacementThatLosesAnOptionAndTheMarkerIsRefused() throws IOException {
-    start(WHOLE + "...\n");
-    assertThatThrownBy(() -> replace(HEAD)).hasMessageContaining("its former end is missing");
-  }
-
-  @Test
-  void otherOptionsCanBeRemovedAndValuesCanShrink() throws IOException {
+  void valuesCanShrinkAndOptionsCanBeAddedWithoutAMarker() throws IOException {
     start(WHOLE);
-    assertThat(rewrite("name: a\n" + QUOTA)).containsExactly("max-learners=");
-    assertThat(rewrite("name: a\nquota-backend-bytes: 858993459\n"))
-        .containsExactly("quota-backend-bytes=858993459");
-    assertThat(rewrite("{}\n")).contains("quota-backend-bytes=");
+    assertThat(rewrite(HEAD + "quota-backend-bytes: 858993459\nmax-txn-ops: 64\n"))
+        .containsExactly("max-txn-ops=64", "quota-backend-bytes=858993459");
   }
 
   @Test
   void aRefusedVersionIsNotWhatTheNextOneIsComparedWith() throws IOException {
     start(WHOLE);
-    assertThatThrownBy(() -> rewrite(WHOLE + "max-txn-ops: many\n"))
-        .hasMessageContaining("max-txn-ops");
-    assertThat(rewrite("name: a\n" + QUOTA)).containsExactly("max-learners=");
+    assertThatThrownBy(() -> rewrite(HEAD)).hasMessageContaining("half-written");
+    assertThatThrownBy(() -> rewrite(HEAD)).hasMessageContaining("half-written");
+    assertThat(rewrite(WHOLE)).isEmpty();
   }
 
   private Path file() {
