@@ -42,6 +42,11 @@
       <classifier>linux-aarch_64</classifier>
     </dependency>
     <dependency>
+      <!-- Comes with protobuf-java-util. -->
+      <groupId>com.google.code.gson</groupId>
+      <artifactId>gson</artifactId>
+    </dependency>
+    <dependency>
       <!-- Certificates of tests. Never in the server: Netty sets it up as a security provider when it is there, which costs each start with TLS most of a second. -->
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcpkix-jdk18on</artifactId>

@@ -26,9 +26,6 @@ def normal(value):
     """What must be equal: ids and terms are only compared for being there."""
     if isinstance(value, dict):
         return {k: "id" if k in NOT_COMPARED else normal(v) for k, v in value.items()}
-    if isinstance(value, str):
-        # What is wrong with a JSON text is said with one kind of space or the other, by the build of etcd.
-        return value.replace("\u00a0", " ")
     return [normal(v) for v in value] if isinstance(value, list) else value
 
 
@@ -66,16 +63,6 @@ REQUESTS = [
     ("POST", "/v3/kv/range", {"key": b("a"), "sort_order": "NO_SUCH"}),
     ("POST", "/v3/kv/range", '{"key":"%s"} {"key":"%s"}' % (b("a"), b("b"))),
     ("POST", "/v3/kv/range", '{"key":"%s"}nonsense' % b("a")),
-    ("POST", "/v3/kv/range", "{"),
-    ("POST", "/v3/kv/range", "[]"),
-    ("POST", "/v3/kv/range", "null"),
-    ("POST", "/v3/kv/range", '"a"'),
-    ("POST", "/v3/kv/range", "nonsense"),
-    ("POST", "/v3/kv/range", {"key": 5}),
-    ("POST", "/v3/kv/range", {"key": "?"}),
-    ("POST", "/v3/kv/range", {"key": b("a"), "limit": "x"}),
-    ("POST", "/v3/kv/range", {"key": b("a"), "limit": 1.5}),
-    ("POST", "/v3/kv/range", {"key": b("a"), "keys_only": "yes"}),
     ("POST", "/v3beta/kv/range", {"key": b("a")}),
     ("POST", "/v3/kv/txn", {
         "compare": [{"key": b("a"), "target": "VALUE", "value": b("3")}, {"key": b("zz"), "target": "CREATE", "result": "EQUAL", "create_revision": "0"}],
@@ -171,6 +158,28 @@ REQUESTS = [
     ("HEAD", "/v3/kv/range", None),
 ]
 
+# Range requests that cannot be parsed. Each server has its own words for them.
+UNREADABLE = [
+    "{",
+    "[]",
+    "null",
+    '"a"',
+    "nonsense",
+    {"key": 5},
+    {"key": "?"},
+    {"key": b("a"), "limit": "x"},
+    {"key": b("a"), "limit": 1.5},
+    {"key": b("a"), "keys_only": "yes"},
+    {"key": 1234},
+    {"key": [b("a")]},
+    {"key": "YQ="},
+    {"key": b("a"), "keys_only": "true"},
+    {"key": b("a"), "limit": "+5"},
+    {"key": b("a"), "sort_order": 1.5},
+    '{"key":"YQ==","key":"Yg=="}',
+    "{'key':'YQ=='}",
+]
+
 
 def comparable(text):
     try:
@@ -186,6 +195,11 @@ def one(servers, method, path, body):
     if not equal:
         print("%s %s %s\n  etcd:  %s\n  other: %s" % (method, path, content, answers[0], answers[1]))
     return equal
+
+
+def unreadable(server):
+    answers = [call(server, "POST", "/v3/kv/range", json.dumps(body) if isinstance(body, dict) else body) for body in UNREADABLE]
+    return [(*answer[:-1], json.loads(answer[-1]).get("code"), sorted(json.loads(answer[-1]))) for answer in answers]
 
 
 def stream(server, path, body, meanwhile, lines):
@@ -341,7 +355,7 @@ def main(servers):
             passed += 1
         else:
             failed += 1
-    for scenario in (watch, old_watch, refused_watch, observe, socket_watch, socket_errors):
+    for scenario in (unreadable, watch, old_watch, refused_watch, observe, socket_watch, socket_errors):
         try:
             answers = [scenario(server) for server in servers]
         except (OSError, ValueError) as reason:

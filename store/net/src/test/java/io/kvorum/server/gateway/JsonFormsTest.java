@@ -50,7 +50,6 @@ class JsonFormsTest {
     assertThat(forms.read(json, PutRequest.getDefaultInstance())).isEqualTo(expected);
   }
 
-  /** Each of the elements is wrong, and the place of one is found by counting lines. */
   @Test
   void a_long_request_of_nothing_but_mistakes_is_refused_at_once() {
     String json = "{\"compare\":[" + "1,".repeat(700_000) + "1]}";
@@ -59,7 +58,7 @@ class JsonFormsTest {
         () ->
             assertThatThrownBy(() -> forms.read(json, TxnRequest.getDefaultInstance()))
                 .isInstanceOf(InvalidProtocolBufferException.class)
-                .hasMessage("proto: syntax error (line 1:13): unexpected token 1"));
+                .hasMessage("invalid value for a field of type message at $.compare[0]"));
   }
 
   @Test
@@ -88,42 +87,45 @@ class JsonFormsTest {
     assertThatThrownBy(() -> forms.read(json, RangeRequest.getDefaultInstance())).isInstanceOf(InvalidProtocolBufferException.class);
   }
 
-  /** As etcd 3.7.4 answers. */
+  /** etcd 3.7.4 refuses each of these, and JsonFormat alone would accept many. */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "{|unexpected EOF",
-        "[]|proto: syntax error (line 1:1): unexpected token [",
-        "null|proto: syntax error (line 1:1): unexpected token null",
-        "\"a\"|proto: syntax error (line 1:1): unexpected token \"a\"",
-        "5|proto: syntax error (line 1:1): unexpected token 5",
-        "nonsense|invalid character 'o' in literal null (expecting 'u')",
-        "tru|unexpected EOF",
-        "{\"key\": 5}|proto: (line 1:9): invalid value for bytes field key: 5",
-        "{\"key\": \"?\"}|proto: (line 1:9): invalid value for bytes field key: \"?\"",
-        "{\"key\":[\"a\"]}|proto: (line 1:8): invalid value for bytes field key: [",
-        "{\"key\":\"YQ==\",\"limit\":\"x\"}|proto: (line 1:23): invalid value for int64 field limit: \"x\"",
-        "{\"key\":\"YQ==\",\"limit\":1.5}|proto: (line 1:23): invalid value for int64 field limit: 1.5",
-        "{\"limit\":99999999999999999999}|proto: (line 1:10): invalid value for int64 field limit: 99999999999999999999",
-        "{\"key\":\"YQ==\",\"keys_only\":\"yes\"}|proto: (line 1:27): invalid value for bool field keysOnly: \"yes\"",
-        "{\"key\":\"YQ==\",\"key\":\"YQ==\"}|proto: (line 1:15): duplicate field \"key\"",
-        "{\"key\":\"YQ==\",\"limit\":\"+5\"}|proto: (line 1:23): invalid value for int64 field limit: \"+5\"",
-        "{\"\\u006cimit\":[5]}|proto: (line 1:15): invalid value for int64 field limit: [",
-        "{\"limit\":1,\"\\u006cimit\":5}|proto: (line 1:12): duplicate field \"\\u006cimit\"",
-        "{\"key\":\"YQ==\",\"limit\":05}|invalid character '5' after object key:value pair",
-        "{\"key\":\"YQ=\"}|proto: (line 1:8): invalid value for bytes field key: \"YQ=\"",
-        "{\u00e9}|invalid character '\u00c3' looking for beginning of object key string",
-        "{\"key\":}|invalid character '}' looking for beginning of value",
-        "{'key':1}|invalid character '\\'' looking for beginning of object key string",
-        "{\"key\":\"YQ==\",}|invalid character '}' looking for beginning of object key string",
-        "{\"key\" \"x\"}|invalid character '\"' after object key",
-        "{\"a\":1]|invalid character ']' after object key:value pair",
-        "{\"key\":\"\\x\"}|invalid character 'x' in string escape code",
-        "{\"key\":\"YQ==\"|unexpected EOF"
+        "{|malformed or incomplete JSON at $.",
+        "[]|the request must be a JSON object",
+        "null|the request must be a JSON object",
+        "\"a\"|the request must be a JSON object",
+        "5|the request must be a JSON object",
+        "nonsense|malformed or incomplete JSON at $",
+        "{\"key\": 1234}|invalid value for a field of type bytes at $.key",
+        "{\"key\": \"?\"}|invalid value for a field of type bytes at $.key",
+        "{\"key\":[\"YQ==\"]}|invalid value for a field of type bytes at $.key",
+        "{\"key\":\"YQ=\"}|invalid value for a field of type bytes at $.key",
+        "{\"limit\":\"x\"}|invalid value for a field of type int64 at $.limit",
+        "{\"limit\":\"+5\"}|invalid value for a field of type int64 at $.limit",
+        "{\"limit\":1e999999999}|invalid value for a field of type int64 at $.limit",
+        "{\"\\u006cimit\":[5]}|invalid value for a field of type int64 at $.limit",
+        "{\"limit\":1.5}|Not an int64 value: 1.5",
+        "{\"limit\":99999999999999999999}|Not an int64 value: 99999999999999999999",
+        "{\"keys_only\":\"true\"}|invalid value for a field of type bool at $.keys_only",
+        "{\"sort_order\":4294967296}|invalid value for a field of type enum at $.sort_order",
+        "{\"key\":\"YQ==\",\"key\":\"YQ==\"}|duplicate field at $.key",
+        "{\"limit\":1,\"\\u006cimit\":5}|duplicate field at $.limit",
+        "{\"keys_only\":false,\"keysOnly\":true}|duplicate field at $.keysOnly",
+        "{\"limit\":05}|malformed or incomplete JSON at $.limit",
+        "{\u00e9}|malformed or incomplete JSON at $.",
+        "{\"key\":}|malformed or incomplete JSON at $.key",
+        "{'key':1}|malformed or incomplete JSON at $.",
+        "{\"key\":\"YQ==\",}|malformed or incomplete JSON at $.key",
+        "{\"key\" \"x\"}|malformed or incomplete JSON at $.key",
+        "{\"a\":1]|malformed or incomplete JSON at $.a",
+        "{\"a\":\"x\ty\"}|malformed or incomplete JSON at $.a",
+        "{\"key\":\"\\x\"}|malformed or incomplete JSON at $.key",
+        "{\"key\":\"YQ==\"|malformed or incomplete JSON at $.key"
       })
-  void refusals_have_the_words_of_etcd(String json, String complaint) {
+  void a_refusal_names_the_fault_and_its_place(String json, String complaint) {
     assertThatThrownBy(() -> forms.read(json, RangeRequest.getDefaultInstance())).hasMessage(complaint);
   }
 
@@ -132,13 +134,13 @@ class JsonFormsTest {
     TxnRequest empty = TxnRequest.getDefaultInstance();
     assertThat(forms.read("{\"compare\":[{\"key\":\"YQ==\",\"version\":\"1e2\",\"target\":null}],\"success\":null,\"failure\":[]}", empty))
         .isEqualTo(TxnRequest.newBuilder().addCompare(Compare.newBuilder().setKey(ByteString.copyFromUtf8("a")).setVersion(100)).build());
-    assertThatThrownBy(() -> forms.read("{\"compare\":[{\"version\":true}]}", empty)).hasMessage("proto: (line 1:24): invalid value for int64 field version: true");
-    assertThatThrownBy(() -> forms.read("{\"compare\":[\n 5]}", empty)).hasMessage("proto: syntax error (line 2:2): unexpected token 5");
-    assertThatThrownBy(() -> forms.read("{\"compare\":{}}", empty)).hasMessage("proto: syntax error (line 1:12): unexpected token {");
+    assertThatThrownBy(() -> forms.read("{\"compare\":[{\"version\":true}]}", empty)).hasMessage("invalid value for a field of type int64 at $.compare[0].version");
+    assertThatThrownBy(() -> forms.read("{\"compare\":[\n 5]}", empty)).hasMessage("invalid value for a field of type message at $.compare[0]");
+    assertThatThrownBy(() -> forms.read("{\"compare\":{}}", empty)).hasMessage("expected a list at $.compare");
     assertThatThrownBy(() -> forms.read("{\"compare\":[{\"key\":\"YQ==\",\"version\":1,\"mod_revision\":2}]}", empty))
-        .hasMessage("proto: (line 1:39): error parsing \"mod_revision\", oneof etcdserverpb.Compare.target_union is already set");
-    assertThatThrownBy(() -> forms.read("{\"compare\":[{\"target\":1.5}]}", empty)).hasMessage("proto: (line 1:23): invalid value for enum field target: 1.5");
-    assertThatThrownBy(() -> forms.read("{\"x\":" + "[".repeat(20_000), empty)).hasMessage("exceeded max depth");
+        .hasMessageContainingAll("mod_revision", "same oneof");
+    assertThatThrownBy(() -> forms.read("{\"compare\":[{\"target\":1.5}]}", empty)).hasMessage("invalid value for a field of type enum at $.compare[0].target");
+    assertThatThrownBy(() -> forms.read("{\"x\":" + "[".repeat(20_000), empty)).hasMessage("the request is nested more than 100 levels deep");
   }
 
   @ParameterizedTest
