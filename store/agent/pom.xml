@@ -19,6 +19,11 @@
       <artifactId>kvorum-core</artifactId>
     </dependency>
     <dependency>
+      <!-- The methods of reflection, which the agent forwards. -->
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-services</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>kvorum-member</artifactId>
       <scope>test</scope>

@@ -43,6 +43,9 @@ final class RequiredMetadata {
 
   private static final Pattern CHANNEL = Pattern.compile("io/netty/channel/.*Channel");
 
+  private static final List<String> PACKAGES =
+      List.of("io/kvorum", "io/grpc/netty", "io/grpc/health/v1", "io/grpc/reflection/v1");
+
   private RequiredMetadata() {}
 
   /** Reads the accesses that the recorder has written into a directory. */
@@ -147,7 +150,7 @@ final class RequiredMetadata {
     return type.getPackageName().equals("picocli");
   }
 
-  /** Returns the classes of Kvorum and of gRPC's transport. */
+  /** Returns the classes of Kvorum, of gRPC's transport and of its standard services. */
   static List<String> classNames() throws IOException {
     List<String> names = new ArrayList<>();
     for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
@@ -163,17 +166,18 @@ final class RequiredMetadata {
   }
 
   private static List<String> classNames(Path root) throws IOException {
-    Path folder =
-        root.resolve(Files.exists(root.resolve("io/kvorum")) ? "io/kvorum" : "io/grpc/netty");
-    if (!Files.exists(folder)) {
-      return List.of();
+    List<String> names = new ArrayList<>();
+    for (String folder : PACKAGES) {
+      if (!Files.exists(root.resolve(folder))) {
+        continue;
+      }
+      try (Stream<Path> files = Files.walk(root.resolve(folder))) {
+        files
+            .map(file -> root.relativize(file).toString().replace('/', '.'))
+            .filter(name -> name.endsWith(".class") && !name.startsWith("io.kvorum.graal."))
+            .forEach(name -> names.add(name.substring(0, name.length() - ".class".length())));
+      }
     }
-    try (Stream<Path> files = Files.walk(folder)) {
-      return files
-          .map(file -> root.relativize(file).toString().replace('/', '.'))
-          .filter(name -> name.endsWith(".class") && !name.startsWith("io.kvorum.graal."))
-          .map(name -> name.substring(0, name.length() - ".class".length()))
-          .toList();
-    }
+    return names;
   }
 }

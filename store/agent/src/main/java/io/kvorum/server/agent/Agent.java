@@ -4,6 +4,7 @@ import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.kvorum.client.Address;
 import io.kvorum.protocol.etcdserverpb.AuthGrpc;
 import io.kvorum.protocol.etcdserverpb.ClusterGrpc;
@@ -12,7 +13,6 @@ import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.protocol.etcdserverpb.WatchGrpc;
 import io.kvorum.protocol.health.HealthGrpc;
-import io.kvorum.protocol.reflection.ServerReflectionGrpc;
 import io.kvorum.protocol.v1.AdminGrpc;
 import io.kvorum.protocol.v1.BackupGrpc;
 import io.kvorum.protocol.v1.LeasesGrpc;
@@ -208,7 +208,7 @@ final class Agent implements AutoCloseable {
         forwarding.service(LoadGrpc.getServiceDescriptor()),
         forwarding.service(StandbyGrpc.getServiceDescriptor()),
         forwarding.service(ServerReflectionGrpc.getServiceDescriptor()),
-        forwarding.service(io.kvorum.protocol.reflection.alpha.ServerReflectionGrpc.getServiceDescriptor()),
+        forwarding.service(io.grpc.reflection.v1alpha.ServerReflectionGrpc.getServiceDescriptor()),
         forwarding.service(LeasesGrpc.getServiceDescriptor()));
   }
 

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Channel;
+import io.grpc.reflection.v1.ServerReflectionGrpc;
+import io.grpc.reflection.v1.ServerReflectionRequest;
 import io.kvorum.client.Calls;
 import io.kvorum.client.Headers;
 import io.kvorum.protocol.etcdserverpb.AuthGrpc;
@@ -12,8 +14,6 @@ import io.kvorum.protocol.etcdserverpb.ClusterGrpc;
 import io.kvorum.protocol.etcdserverpb.Member;
 import io.kvorum.protocol.etcdserverpb.MemberAddRequest;
 import io.kvorum.protocol.etcdserverpb.MemberListRequest;
-import io.kvorum.protocol.reflection.ServerReflectionGrpc;
-import io.kvorum.protocol.reflection.ServerReflectionRequest;
 import io.kvorum.protocol.v1.UsageGrpc;
 import io.kvorum.protocol.v1.UsageRequest;
 import io.kvorum.server.base.Await;

@@ -23,6 +23,7 @@ public final class WatchService implements BindableService {
       MethodDescriptor.<WatchRequest, WatchMessage>newBuilder()
           .setType(MethodDescriptor.MethodType.BIDI_STREAMING)
           .setFullMethodName(WatchGrpc.getWatchMethod().getFullMethodName())
+          .setSchemaDescriptor(WatchGrpc.getWatchMethod().getSchemaDescriptor())
           .setRequestMarshaller(ProtoUtils.marshaller(WatchRequest.getDefaultInstance()))
           .setResponseMarshaller(WatchMessageMarshaller.INSTANCE)
           .build();

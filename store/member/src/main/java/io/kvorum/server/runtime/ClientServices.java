@@ -1,6 +1,8 @@
 package io.kvorum.server.runtime;
 
 import io.grpc.ServerServiceDefinition;
+import io.grpc.protobuf.services.ProtoReflectionService;
+import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.kvorum.protocol.v1.TimesGrpc;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.raft.node.RaftNode;
@@ -84,7 +86,7 @@ final class ClientServices {
     diskReaders = new DiskReaders(member.threads().diskReaders());
     reloader = new Reloader(member.current(), own.certificates);
     backups = backups(member, shared.calls, own, random);
-    definitions = GrpcReflection.addTo(define(member, shared, own));
+    definitions = define(member, shared, own);
   }
 
   private List<ServerServiceDefinition> define(MemberContext member, Services shared, Own own) {
@@ -163,7 +165,14 @@ final class ClientServices {
         new LockService(local::channel, threads.programs(), replica.ledger().heap()).bindService(),
         new ElectionService(local::channel, threads.programs(), replica.ledger().heap())
             .bindService(),
-        health.bindService());
+        health.bindService(),
+        ProtoReflectionServiceV1.newInstance().bindService(),
+        alphaReflection());
+  }
+
+  @SuppressWarnings("deprecation") // Many clients know only this earlier name of the service.
+  private static ServerServiceDefinition alphaReflection() {
+    return ProtoReflectionService.newInstance().bindService();
   }
 
   private MaintenanceService maintenance(

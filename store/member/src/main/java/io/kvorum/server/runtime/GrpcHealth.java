@@ -1,83 +1,63 @@
 package io.kvorum.server.runtime;
 
+import static io.grpc.protobuf.services.HealthStatusManager.SERVICE_NAME_ALL_SERVICES;
+
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
-import io.grpc.stub.ServerCallStreamObserver;
-import io.grpc.stub.StreamObserver;
-import io.kvorum.protocol.health.HealthCheckRequest;
-import io.kvorum.protocol.health.HealthCheckResponse;
-import io.kvorum.protocol.health.HealthCheckResponse.ServingStatus;
-import io.kvorum.protocol.health.HealthGrpc;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.protobuf.services.HealthStatusManager;
 import io.kvorum.server.maintenance.MaintenanceService.Defragmentation;
-import java.util.LinkedHashSet;
-import java.util.Set;
 
 /**
- * gRPC's health service. As in etcd only the whole server is known, by the empty name; it serves as long as its port is open, but for the time of a defragmentation where the
- * feature gate StopGRPCServiceOnDefrag wants that.
+ * gRPC's health service. As in etcd, it knows only the whole server, by the empty name. The server
+ * is serving while its port is open, except during a defragmentation if a feature gate says so.
  */
-final class GrpcHealth extends HealthGrpc.HealthImplBase implements Defragmentation {
+final class GrpcHealth implements Defragmentation, ServerInterceptor {
+  private final HealthStatusManager statuses = new HealthStatusManager();
   private final boolean stopsOnDefragmentation;
-  private final Set<StreamObserver<HealthCheckResponse>> watchers = new LinkedHashSet<>();
   private int defragmentations;
 
-  /**
-   * @param stopsOnDefragmentation --feature-gates=StopGRPCServiceOnDefrag
-   */
+  /** Takes the value of the feature gate StopGRPCServiceOnDefrag. */
   GrpcHealth(boolean stopsOnDefragmentation) {
     this.stopsOnDefragmentation = stopsOnDefragmentation;
   }
 
-  @Override
-  public void check(HealthCheckRequest request, StreamObserver<HealthCheckResponse> answer) {
-    if (!request.getService().isEmpty()) {
-      answer.onError(Status.NOT_FOUND.withDescription("unknown service").asRuntimeException());
-      return;
-    }
-    answer.onNext(now());
-    answer.onCompleted();
-  }
-
-  /** The status now, and each other one from then on, until the caller or the server goes. */
-  @Override
-  public synchronized void watch(HealthCheckRequest request, StreamObserver<HealthCheckResponse> answer) {
-    if (!request.getService().isEmpty()) {
-      answer.onNext(status(ServingStatus.SERVICE_UNKNOWN));
-      return;
-    }
-    if (stopsOnDefragmentation) {
-      ((ServerCallStreamObserver<HealthCheckResponse>) answer).setOnCancelHandler(() -> forget(answer));
-      watchers.add(answer);
-    }
-    answer.onNext(now());
-  }
-
-  private synchronized void forget(StreamObserver<HealthCheckResponse> watcher) {
-    watchers.remove(watcher);
+  ServerServiceDefinition bindService() {
+    return ServerInterceptors.intercept(statuses.getHealthService(), this);
   }
 
   @Override
   public synchronized void begun() {
-    if (++defragmentations == 1) {
-      tell();
+    if (++defragmentations == 1 && stopsOnDefragmentation) {
+      statuses.setStatus(SERVICE_NAME_ALL_SERVICES, ServingStatus.NOT_SERVING);
     }
   }
 
   @Override
   public synchronized void ended() {
     if (--defragmentations == 0) {
-      tell();
+      statuses.setStatus(SERVICE_NAME_ALL_SERVICES, ServingStatus.SERVING);
     }
   }
 
-  private void tell() {
-    watchers.forEach(watcher -> watcher.onNext(now()));
-  }
-
-  private synchronized HealthCheckResponse now() {
-    return status(stopsOnDefragmentation && defragmentations > 0 ? ServingStatus.NOT_SERVING : ServingStatus.SERVING);
-  }
-
-  private static HealthCheckResponse status(ServingStatus status) {
-    return HealthCheckResponse.newBuilder().setStatus(status).build();
+  /** Gives the only error of the service etcd's text. */
+  @Override
+  public <Q, R> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    return next.startCall(
+        new SimpleForwardingServerCall<>(call) {
+          @Override
+          public void close(Status status, Metadata trailers) {
+            boolean unknown = status.getCode() == Status.Code.NOT_FOUND;
+            super.close(unknown ? status.withDescription("unknown service") : status, trailers);
+          }
+        },
+        headers);
   }
 }

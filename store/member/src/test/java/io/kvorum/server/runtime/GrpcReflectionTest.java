@@ -1,15 +1,20 @@
 package io.kvorum.server.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
+import io.grpc.CallOptions;
 import io.grpc.Status;
-import io.kvorum.protocol.reflection.ExtensionRequest;
-import io.kvorum.protocol.reflection.ServerReflectionGrpc;
-import io.kvorum.protocol.reflection.ServerReflectionRequest;
-import io.kvorum.protocol.reflection.ServerReflectionResponse;
-import io.kvorum.protocol.reflection.ServiceResponse;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthGrpc;
+import io.grpc.reflection.v1.ExtensionRequest;
+import io.grpc.reflection.v1.ServerReflectionGrpc;
+import io.grpc.reflection.v1.ServerReflectionRequest;
+import io.grpc.reflection.v1.ServerReflectionResponse;
+import io.grpc.reflection.v1.ServiceResponse;
+import io.grpc.stub.ClientCalls;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,7 +76,7 @@ class GrpcReflectionTest {
 
   @Test
   void aSymbolsFileComesFirstAndWithAllItsImports() throws Exception {
-    for (String symbol : List.of("Admin", "Admin.Reload", "Certificate.Role")) {
+    for (String symbol : List.of("Admin", "Admin.Reload", "Certificate")) {
       List<FileDescriptorProto> files =
           files(request().setFileContainingSymbol("kvorum.v1." + symbol));
       assertThat(files)
@@ -94,6 +99,35 @@ class GrpcReflectionTest {
         ExtensionRequest.newBuilder().setContainingType(type).setExtensionNumber(number);
     assertThat(files(request().setFileContainingExtension(extension)).getFirst().getName())
         .isEqualTo("google/api/annotations.proto");
+  }
+
+  @Test
+  void theEarlierVersionOfTheServiceListsTheSameServices() throws Exception {
+    var method =
+        ServerReflectionGrpc.getServerReflectionInfoMethod().toBuilder()
+            .setFullMethodName("grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo")
+            .build();
+    var call = ClientCalls.blockingBidiStreamingCall(member.channel, method, CallOptions.DEFAULT);
+    call.write(request().setListServices("").build(), 30, TimeUnit.SECONDS);
+    assertThat(call.read(30, TimeUnit.SECONDS)).isEqualTo(ask(request().setListServices("")));
+    call.halfClose();
+  }
+
+  @Test
+  void aLargeRequestThatTheServiceWouldKeepIsRefused() {
+    String name = "x".repeat(2 << 10);
+    assertThatThrownBy(() -> ask(request().setFileByFilename(name)))
+        .hasMessageContainingAll("RESOURCE_EXHAUSTED", "vs. 2048");
+    var watch = HealthCheckRequest.newBuilder().setService(name).build();
+    assertThatThrownBy(() -> HealthGrpc.newBlockingStub(member.channel).watch(watch).next())
+        .hasMessageContainingAll("RESOURCE_EXHAUSTED", "vs. 2048");
+  }
+
+  @Test
+  void theHealthOfAnUnknownServiceHasEtcdsError() {
+    var check = HealthCheckRequest.newBuilder().setService("other").build();
+    assertThatThrownBy(() -> HealthGrpc.newBlockingStub(member.channel).check(check))
+        .hasMessage("NOT_FOUND: unknown service");
   }
 
   @Test

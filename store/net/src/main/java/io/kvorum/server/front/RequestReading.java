@@ -9,12 +9,15 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.server.metrics.CallMeter.UnreadableRequest;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * Reads requests as etcd does: bytes that are no message end the call with Internal and say why, where grpc-java would say that an application failed;
@@ -26,6 +29,9 @@ final class RequestReading {
 
   private static final int READ_TIMES_MORE = 4;
   private static final int READ_BYTES_LEAST = 16 << 20;
+
+  /** gRPC's health and reflection need no login, and keep a request while its stream waits, outside every budget. Their requests hold only names. */
+  private static final int STANDARD_SERVICE_BYTES_MAX = 2 << 10;
 
   private RequestReading() {}
 
@@ -45,8 +51,18 @@ final class RequestReading {
   }
 
   static ServerServiceDefinition of(ServerServiceDefinition service, int maxMessageBytes, RejectionMarkers refusals) {
-    ServerServiceDefinition.Builder reading = ServerServiceDefinition.builder(service.getServiceDescriptor().getName());
-    service.getMethods().forEach(method -> reading.addMethod(of(method, maxMessageBytes, refusals)));
+    String name = service.getServiceDescriptor().getName();
+    int bytesMax = name.startsWith("grpc.") ? Math.min(maxMessageBytes, STANDARD_SERVICE_BYTES_MAX) : maxMessageBytes;
+    List<ServerMethodDefinition<?, ?>> methods = new ArrayList<>();
+    ServiceDescriptor.Builder descriptor = ServiceDescriptor.newBuilder(name);
+    for (ServerMethodDefinition<?, ?> method : service.getMethods()) {
+      methods.add(of(method, bytesMax, refusals));
+      descriptor.addMethod(methods.getLast().getMethodDescriptor());
+      // Reflection needs the service's schema. A service that is bound by hand has it only in its methods.
+      descriptor.setSchemaDescriptor(method.getMethodDescriptor().getSchemaDescriptor());
+    }
+    ServerServiceDefinition.Builder reading = ServerServiceDefinition.builder(descriptor.build());
+    methods.forEach(reading::addMethod);
     return reading.build();
   }
 

@@ -17,6 +17,7 @@ import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.kvorum.protocol.etcdserverpb.AlarmRequest;
 import io.kvorum.protocol.etcdserverpb.AlarmType;
 import io.kvorum.protocol.etcdserverpb.AuthGrpc;
@@ -32,7 +33,6 @@ import io.kvorum.protocol.etcdserverpb.WatchResponse;
 import io.kvorum.protocol.health.HealthGrpc;
 import io.kvorum.protocol.internal.PeerGrpc;
 import io.kvorum.protocol.internal.PeerLoadGrpc;
-import io.kvorum.protocol.reflection.ServerReflectionGrpc;
 import io.kvorum.protocol.v1.AdminGrpc;
 import io.kvorum.protocol.v1.BackupGrpc;
 import io.kvorum.protocol.v1.LeasesGrpc;
@@ -125,7 +125,7 @@ class PermissionSweepTest {
         HealthGrpc.getServiceDescriptor(), AdminGrpc.getServiceDescriptor(), BackupGrpc.getServiceDescriptor(), LeasesGrpc.getServiceDescriptor(),
         StandbyGrpc.getServiceDescriptor(),
         LoadGrpc.getServiceDescriptor(),
-        ServerReflectionGrpc.getServiceDescriptor(), io.kvorum.protocol.reflection.alpha.ServerReflectionGrpc.getServiceDescriptor());
+        ServerReflectionGrpc.getServiceDescriptor(), io.grpc.reflection.v1alpha.ServerReflectionGrpc.getServiceDescriptor());
   }
 
   private static Message request(MethodDescriptor<Message, Message> method, String json) throws IOException {

@@ -12,6 +12,7 @@ import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.kvorum.client.EtcdError;
 import io.kvorum.protocol.etcdserverpb.AuthGrpc;
 import io.kvorum.protocol.etcdserverpb.ClusterGrpc;
@@ -20,7 +21,6 @@ import io.kvorum.protocol.etcdserverpb.LeaseGrpc;
 import io.kvorum.protocol.etcdserverpb.MaintenanceGrpc;
 import io.kvorum.protocol.etcdserverpb.WatchGrpc;
 import io.kvorum.protocol.health.HealthGrpc;
-import io.kvorum.protocol.reflection.ServerReflectionGrpc;
 import io.kvorum.protocol.v1.AdminGrpc;
 import io.kvorum.protocol.v1.BackupGrpc;
 import io.kvorum.protocol.v1.LeasesGrpc;
@@ -80,7 +80,7 @@ final class RpcSweep implements AutoCloseable {
           LeasesGrpc.getServiceDescriptor(),
           LoadGrpc.getServiceDescriptor(),
           ServerReflectionGrpc.getServiceDescriptor(),
-          io.kvorum.protocol.reflection.alpha.ServerReflectionGrpc.getServiceDescriptor());
+          io.grpc.reflection.v1alpha.ServerReflectionGrpc.getServiceDescriptor());
 
   private static final String LET_THROUGH = "root";
   private static final Metadata.Key<String> TOKEN =
