@@ -101,6 +101,8 @@
     <!-- gRPC 1.83 is built on Netty 4.2, and Quarkus 3 on Netty 4.1. -->
     <grpc.version>1.82.4</grpc.version>
     <grpc-generator.version>1.82.2</grpc-generator.version>
+    <!-- The newest release whose sender for a gRPC channel resolves. -->
+    <opentelemetry.version>1.68.0</opentelemetry.version>
     <!-- The version that Google's auth library declares; quarkus-bom has an older one. -->
     <google-http-client.version>2.2.1</google-http-client.version>
     <spring-boot.version>3.5.7</spring-boot.version>
@@ -163,6 +165,13 @@
         <groupId>com.google.http-client</groupId>
         <artifactId>google-http-client-bom</artifactId>
         <version>${google-http-client.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.opentelemetry</groupId>
+        <artifactId>opentelemetry-bom</artifactId>
+        <version>${opentelemetry.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

@@ -18,7 +18,7 @@
       <artifactId>kvorum-core</artifactId>
     </dependency>
     <dependency>
-      <!-- Brings the tracing SDK. Kvorum exports neither logs nor metrics, configures the SDK in code, and sends with RetryingSender (docs/internals/tracing.md). -->
+      <!-- Brings the tracing SDK. Kvorum exports neither logs nor metrics, and configures the SDK in code (docs/internals/tracing.md). -->
       <groupId>io.opentelemetry</groupId>
       <artifactId>opentelemetry-exporter-otlp</artifactId>
       <exclusions>
@@ -39,6 +39,16 @@
           <artifactId>opentelemetry-sdk-metrics</artifactId>
         </exclusion>
       </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.opentelemetry</groupId>
+      <artifactId>opentelemetry-exporter-sender-grpc-managed-channel</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.opentelemetry</groupId>
+      <artifactId>opentelemetry-exporter-sender-jdk</artifactId>
+      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

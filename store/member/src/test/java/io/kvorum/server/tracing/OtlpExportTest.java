@@ -3,7 +3,6 @@ package io.kvorum.server.tracing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnknownFieldSet;
 import io.grpc.Status.Code;
 import io.kvorum.server.base.Await;
 import io.kvorum.server.config.TracingSettings;
@@ -17,11 +16,7 @@ import io.netty.handler.ssl.SslContextBuilder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.ZoneOffset;
-import java.time.ZonedDateTime;
-import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The export of spans follows the OTLP specification, over both protocols. */
@@ -98,7 +94,7 @@ class OtlpExportTest {
         sample,
         () -> {
           MetricsText text = new MetricsText();
-          metrics.getFirst().collect(text);
+          metrics.forEach(source -> source.collect(text));
           return text.toString().lines().anyMatch(sample::equals);
         });
   }
@@ -111,141 +107,45 @@ class OtlpExportTest {
     return new Reply(grpc, http, retryAfter, ByteString.copyFromUtf8("no entry for " + TOKEN));
   }
 
-  private static Reply partial(int rejected, String message) {
-    ByteString partial =
-        UnknownFieldSet.newBuilder()
-            .mergeVarintField(1, rejected)
-            .mergeLengthDelimitedField(2, ByteString.copyFromUtf8(message))
-            .build()
-            .toByteString();
-    return Reply.success(
-        UnknownFieldSet.newBuilder().mergeLengthDelimitedField(1, partial).build().toByteString());
-  }
-
-  private Transport.Failed failure(Transport transport, Reply reply) throws InterruptedException {
-    collector.script.add(reply);
-    return (Transport.Failed) transport.send(new byte[0], Duration.ofMinutes(1));
-  }
-
-  private CollectorSettings settings() {
-    return CollectorSettings.of(flags(), new OtelVariables(environment));
-  }
-
-  @Test
-  void onlyTheGrpcCodesOfTheSpecificationAreRetryable() throws Exception {
-    listen(GRPC);
-    Set<Code> retryable =
-        Set.of(
-            Code.CANCELLED,
-            Code.DEADLINE_EXCEEDED,
-            Code.ABORTED,
-            Code.OUT_OF_RANGE,
-            Code.UNAVAILABLE,
-            Code.DATA_LOSS);
-    try (Transport transport = new GrpcTransport(settings())) {
-      for (Code code : EnumSet.complementOf(EnumSet.of(Code.OK))) {
-        assertThat(failure(transport, error(code, 0, "")).retryable())
-            .as("%s", code)
-            .isEqualTo(retryable.contains(code));
-        assertThat(failure(transport, error(code, 0, "0")).retryable())
-            .as("%s with RetryInfo", code)
-            .isEqualTo(retryable.contains(code) || code == Code.RESOURCE_EXHAUSTED);
-      }
-    }
-  }
-
-  @Test
-  void onlyTheHttpCodesOfTheSpecificationAreRetryable() throws Exception {
-    listen(HTTP);
-    String inAnHour =
-        DateTimeFormatter.RFC_1123_DATE_TIME.format(ZonedDateTime.now(ZoneOffset.UTC).plusHours(1));
-    try (Transport transport = new HttpTransport(settings())) {
-      for (int code : List.of(429, 502, 503, 504)) {
-        Transport.Failed failed = failure(transport, error(Code.UNKNOWN, code, inAnHour));
-        assertThat(failed.retryable()).as("%s", code).isTrue();
-        assertThat(failed.delay().toMinutes()).isBetween(55L, 60L);
-      }
-      for (int code : List.of(307, 400, 401, 403, 404, 408, 413, 500, 501)) {
-        assertThat(failure(transport, error(Code.UNKNOWN, code, "soon")).retryable())
-            .as("%s", code)
-            .isFalse();
-      }
-    }
-  }
-
   @ParameterizedTest
   @ValueSource(strings = {GRPC, HTTP})
-  void aThrottledBatchIsSentAgainAfterTheCollectorsDelay(String protocol) throws Exception {
-    listen(protocol, error(Code.RESOURCE_EXHAUSTED, 429, "2"));
+  void aBatchIsSentAgainAfterATemporaryError(String protocol) throws Exception {
+    listen(protocol, error(Code.UNAVAILABLE, 503, ""));
     startAndSend();
     awaitSpans("exported", BATCH);
     ByteString batch = collector.requests.getFirst().body();
     assertThat(collector.requests).map(Request::body).containsExactly(batch, batch);
-    assertThat(firstPause()).isGreaterThanOrEqualTo(Duration.ofSeconds(2));
   }
 
   @Test
-  void aDelayThatOutlastsItsBatchHoldsBackTheNextUntilTheMemberStops() throws Exception {
-    listen(GRPC, error(Code.UNAVAILABLE, 503, "200"));
-    startAndSend();
-    awaitSpans("failed", BATCH);
-    sendBatch();
-    tracing.close();
-    awaitSpans("failed", 2 * BATCH);
-    assertThat(collector.requests).hasSize(1);
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {GRPC, HTTP})
-  void aRequestThatTimesOutIsRetried(String protocol) throws Exception {
-    listen(protocol, ScriptedCollector.SILENCE);
-    environment.put(OTLP + "TIMEOUT", "3600000");
-    environment.put(OTLP + "TRACES_TIMEOUT", "500");
-    long start = System.nanoTime();
+  void aThrottledBatchIsSentAgainAfterTheCollectorsDelay() throws Exception {
+    listen(HTTP, error(Code.RESOURCE_EXHAUSTED, 429, "2"));
     startAndSend();
     awaitSpans("exported", BATCH);
-    assertThat(Duration.ofNanos(collector.requests.get(1).nanos() - start))
-        .as("the timeout and the shortest pause")
-        .isGreaterThanOrEqualTo(Duration.ofMillis(500 + 800));
+    assertThat(firstPause()).isGreaterThanOrEqualTo(Duration.ofSeconds(2));
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {GRPC, HTTP})
-  void aBatchIsDroppedAtItsTimeout(String protocol) throws Exception {
+  @CsvSource({
+    GRPC + ", OTEL_BSP_EXPORT_TIMEOUT",
+    HTTP + ", OTEL_BSP_EXPORT_TIMEOUT",
+    GRPC + ", OTEL_EXPORTER_OTLP_TIMEOUT"
+  })
+  void aBatchIsDroppedAtItsTimeout(String protocol, String variable) throws Exception {
     listen(protocol, ScriptedCollector.SILENCE);
-    environment.put("OTEL_BSP_EXPORT_TIMEOUT", "200");
+    environment.put(variable, "200");
     startAndSend();
     awaitSpans("failed", BATCH);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {GRPC, HTTP})
-  void aPermanentErrorIsLoggedAndNotRetried(String protocol) throws Exception {
+  void aPermanentErrorIsLoggedWithoutTheTokenAndNotRetried(String protocol) throws Exception {
     listen(protocol, error(Code.UNAUTHENTICATED, 401, ""));
     startAndSend();
     awaitSpans("failed", BATCH);
-    assertThat(log.awaitOne("is dropped after attempt 1")).endsWith("no entry for ***");
+    assertThat(log.awaitOne("cannot send spans")).endsWith("no entry for ***");
     assertThat(collector.requests).hasSize(1);
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {GRPC, HTTP})
-  void rejectedSpansAreCountedAndLoggedButNotRetried(String protocol) throws Exception {
-    listen(protocol, partial(0, "advice"), partial(2, "too old, " + TOKEN), partial(99, ""));
-    startAndSend();
-    for (int i = 0; i < 3; i++) {
-      sendBatch();
-    }
-    awaitSpans("exported", 3 * BATCH - 2);
-    awaitSpans("rejected", 2 + BATCH);
-    assertThat(collector.requests).map(Request::body).hasSize(4).doesNotHaveDuplicates();
-    assertThat(log.awaitOne("with a warning")).endsWith("reason=advice");
-    assertThat(log.await(0))
-        .filteredOn(line -> line.contains("has rejected spans"))
-        .singleElement()
-        .asString()
-        .startsWith("WARN")
-        .endsWith("rejected=2 reason=too old, ***");
   }
 
   @ParameterizedTest

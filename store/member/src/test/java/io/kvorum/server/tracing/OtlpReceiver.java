@@ -51,7 +51,7 @@ final class OtlpReceiver implements AutoCloseable {
         NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
             .addService(
                 ServerServiceDefinition.builder(SERVICE)
-                    .addMethod(GrpcTransport.EXPORT, ServerCalls.asyncUnaryCall(method))
+                    .addMethod(ScriptedCollector.EXPORT, ServerCalls.asyncUnaryCall(method))
                     .build())
             .build()
             .start();

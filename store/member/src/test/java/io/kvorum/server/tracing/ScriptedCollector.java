@@ -1,15 +1,13 @@
 package io.kvorum.server.tracing;
 
-import com.google.protobuf.Any;
 import com.google.protobuf.ByteString;
-import com.google.protobuf.util.Durations;
-import com.google.rpc.RetryInfo;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
@@ -17,6 +15,7 @@ import io.grpc.Status;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.StatusProto;
+import io.kvorum.server.base.BytesMarshaller;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -34,6 +33,11 @@ import javax.net.ssl.SSLParameters;
 
 /** A collector on loopback that gives the replies of its script, and then accepts everything. */
 final class ScriptedCollector implements AutoCloseable {
+  static final MethodDescriptor<byte[], byte[]> EXPORT =
+      MethodDescriptor.newBuilder(BytesMarshaller.INSTANCE, BytesMarshaller.INSTANCE)
+          .setType(MethodDescriptor.MethodType.UNARY)
+          .setFullMethodName("opentelemetry.proto.collector.trace.v1.TraceService/Export")
+          .build();
   static final Reply SILENCE = new Reply(Status.Code.UNKNOWN, 0, "", ByteString.EMPTY);
 
   final Queue<Reply> script = new ConcurrentLinkedQueue<>();
@@ -55,12 +59,7 @@ final class ScriptedCollector implements AutoCloseable {
     }
 
     com.google.rpc.Status error() {
-      var status = com.google.rpc.Status.newBuilder().setCode(grpc.value()).setMessageBytes(body);
-      if (retryAfter.matches("\\d+")) {
-        var delay = Durations.fromSeconds(Long.parseLong(retryAfter));
-        status.addDetails(Any.pack(RetryInfo.newBuilder().setRetryDelay(delay).build()));
-      }
-      return status.build();
+      return com.google.rpc.Status.newBuilder().setCode(grpc.value()).setMessageBytes(body).build();
     }
   }
 
@@ -70,8 +69,8 @@ final class ScriptedCollector implements AutoCloseable {
       NettyServerBuilder builder =
           NettyServerBuilder.forAddress(address)
               .addService(
-                  ServerServiceDefinition.builder(GrpcTransport.EXPORT.getServiceName())
-                      .addMethod(GrpcTransport.EXPORT, this::serveGrpc)
+                  ServerServiceDefinition.builder(EXPORT.getServiceName())
+                      .addMethod(EXPORT, this::serveGrpc)
                       .build());
       if (mutualTls.isPresent()) {
         builder.sslContext(
@@ -119,8 +118,8 @@ final class ScriptedCollector implements AutoCloseable {
                 "",
                 name -> headers.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER)),
                 body);
-        call.sendHeaders(new Metadata());
         if (reply.grpc() == Status.Code.OK) {
+          call.sendHeaders(new Metadata());
           call.sendMessage(reply.body().toByteArray());
           call.close(Status.OK, new Metadata());
         } else if (!reply.equals(SILENCE)) {

@@ -3,6 +3,7 @@ package io.kvorum.server.tracing;
 import static com.google.common.base.Preconditions.checkArgument;
 
 import com.google.common.base.Splitter;
+import com.google.common.collect.Comparators;
 import io.kvorum.client.Address;
 import io.kvorum.client.Tls;
 import io.kvorum.server.config.TracingSettings;
@@ -21,12 +22,12 @@ import java.util.stream.Collectors;
 /**
  * How to reach the collector, from the flags and the {@code OTEL_EXPORTER_OTLP_} variables.
  *
- * @param timeout of one request
+ * @param timeout of one batch, with its retries
  */
 record CollectorSettings(
     Endpoint endpoint, Tls tls, Map<String, String> headers, boolean gzip, Duration timeout) {
   private static final Log LOG = Log.of(CollectorSettings.class);
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final String GRPC = "grpc";
   private static final String HTTP = "http/protobuf";
   private static final String HTTP_PORT = ":4318";
@@ -123,12 +124,14 @@ record CollectorSettings(
             CollectorSettings::parseHeaders);
     Optional<String> compression =
         variables.oneOf(variables.exporter("COMPRESSION"), "gzip", "none");
+    Duration batchTimeout = variables.timeout("OTEL_BSP_EXPORT_TIMEOUT").orElse(TIMEOUT);
+    Duration timeout = variables.timeout(variables.exporter("TIMEOUT")).orElse(batchTimeout);
     return new CollectorSettings(
         endpoint,
         endpoint.address().secure() ? tlsFiles(variables) : Tls.DEFAULT,
         headers.orElse(Map.of()),
         compression.equals(Optional.of("gzip")),
-        variables.timeout(variables.exporter("TIMEOUT")).orElse(TIMEOUT));
+        Comparators.min(timeout, batchTimeout));
   }
 
   private static Map<String, String> parseHeaders(String text) {

@@ -10,7 +10,6 @@ import io.kvorum.server.kernel.Proposals;
 import io.kvorum.server.logging.Log;
 import io.kvorum.server.metrics.MetricSource;
 import io.opentelemetry.api.trace.Tracer;
-import io.opentelemetry.exporter.otlp.trace.OtlpGrpcSpanExporter;
 import io.opentelemetry.sdk.resources.Resource;
 import io.opentelemetry.sdk.resources.ResourceBuilder;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
@@ -36,34 +35,25 @@ public final class Tracing implements AutoCloseable {
   private static final Log LOG = Log.of(Tracing.class);
   private static final int CONFIGURED_SPANS_MAX = 1 << 20;
   private static final int EXPORT_INTERVAL_MILLIS = 5_000;
-  private static final Duration BATCH_TIMEOUT = Duration.ofSeconds(30);
   private static final long FLUSH_SECONDS = 5;
   private static final long FLUSH_SECONDS_IF_UNREACHABLE = 1;
   private static final double MILLION = 1_000_000;
 
-  private final Transport transport;
-  private final RetryingSender sender;
+  private final CollectorExporter exporter;
   private final SpanCounts counts;
   private final SdkTracerProvider provider;
   private final Tracer tracer;
 
   private Tracing(TracingSettings flags, OtelVariables variables, CollectorSettings collector)
       throws IOException {
-    this.transport =
-        collector.endpoint().httpUrl().isPresent()
-            ? new HttpTransport(collector)
-            : new GrpcTransport(collector);
-    Duration batchTimeout = variables.timeout("OTEL_BSP_EXPORT_TIMEOUT").orElse(BATCH_TIMEOUT);
-    this.sender = new RetryingSender(transport, collector, batchTimeout);
+    this.exporter = new CollectorExporter(collector);
     this.counts = new SpanCounts();
-    SpanExporter exporter =
-        OtlpGrpcSpanExporter.builder().setComponentLoader(sender.loader()).build();
     this.provider =
         SdkTracerProvider.builder()
             .setResource(resource(flags, variables))
             .setSampler(sampler(flags, variables))
             .addSpanProcessor(counts)
-            .addSpanProcessor(batching(counts.counting(exporter, sender), variables))
+            .addSpanProcessor(batching(exporter, collector.timeout(), variables))
             .build();
     this.tracer = provider.get("io.kvorum", Version.kvorum());
   }
@@ -167,7 +157,8 @@ public final class Tracing implements AutoCloseable {
     return ratio;
   }
 
-  private static BatchSpanProcessor batching(SpanExporter exporter, OtelVariables variables) {
+  private static BatchSpanProcessor batching(
+      SpanExporter exporter, Duration timeout, OtelVariables variables) {
     int queue =
         variables
             .number("OTEL_BSP_MAX_QUEUE_SIZE", 1, CONFIGURED_SPANS_MAX)
@@ -181,6 +172,8 @@ public final class Tracing implements AutoCloseable {
             .number("OTEL_BSP_SCHEDULE_DELAY", 0, Integer.MAX_VALUE)
             .orElse(EXPORT_INTERVAL_MILLIS);
     return BatchSpanProcessor.builder(exporter)
+        // The exporter must give up first, so that only one batch is under way.
+        .setExporterTimeout(timeout.plusSeconds(1))
         .setMaxQueueSize(queue)
         .setMaxExportBatchSize(Math.min(batch, queue))
         // Without any delay, the SDK's thread would spin while it is idle.
@@ -195,6 +188,7 @@ public final class Tracing implements AutoCloseable {
    */
   public ServerInterceptor interceptor(List<MetricSource> metrics) {
     metrics.add(counts);
+    metrics.add(exporter);
     return new TracingInterceptor(tracer);
   }
 
@@ -210,10 +204,10 @@ public final class Tracing implements AutoCloseable {
   /** Sends the remaining spans, for at most {@value #FLUSH_SECONDS} seconds. */
   @Override
   public void close() {
-    long seconds = transport.isUnreachable() ? FLUSH_SECONDS_IF_UNREACHABLE : FLUSH_SECONDS;
+    long seconds = exporter.isUnreachable() ? FLUSH_SECONDS_IF_UNREACHABLE : FLUSH_SECONDS;
     if (!provider.shutdown().join(seconds, TimeUnit.SECONDS).isSuccess()) {
       LOG.warn("the last spans have not reached the collector");
     }
-    sender.shutdown();
+    exporter.shutdown();
   }
 }
