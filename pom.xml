@@ -408,6 +408,12 @@
         </exclusions>
       </dependency>
       <dependency>
+        <!-- The version in its BOM, 2.2.1, does not resolve. -->
+        <groupId>com.google.http-client</groupId>
+        <artifactId>google-http-client-apache-v5</artifactId>
+        <version>2.2.0</version>
+      </dependency>
+      <dependency>
         <groupId>com.github.luben</groupId>
         <artifactId>zstd-jni</artifactId>
         <version>${zstd-jni.version}</version>

@@ -32,7 +32,7 @@
       <artifactId>zstd-jni</artifactId>
     </dependency>
     <dependency>
-      <!-- Backups in object storage, with the runtime's own HTTP client: neither a second Netty nor native code. Loaded by commands that talk to object storage alone. -->
+      <!-- Backups in object storage, with Apache HttpClient: neither a second Netty nor native code. Loaded by commands that talk to object storage alone. -->
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>s3</artifactId>
       <version>${awssdk.version}</version>
@@ -44,10 +44,6 @@
         <exclusion>
           <groupId>software.amazon.awssdk</groupId>
           <artifactId>apache-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache5-client</artifactId>
         </exclusion>
       </exclusions>
     </dependency>
@@ -65,21 +61,27 @@
           <groupId>software.amazon.awssdk</groupId>
           <artifactId>apache-client</artifactId>
         </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache5-client</artifactId>
-        </exclusion>
       </exclusions>
     </dependency>
     <dependency>
       <groupId>software.amazon.awssdk</groupId>
-      <artifactId>url-connection-client</artifactId>
+      <artifactId>apache5-client</artifactId>
       <version>${awssdk.version}</version>
     </dependency>
     <dependency>
       <groupId>com.google.auth</groupId>
       <artifactId>google-auth-library-oauth2-http</artifactId>
       <version>1.61.0</version>
+      <exclusions>
+        <exclusion>
+          <groupId>org.apache.httpcomponents</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>com.google.http-client</groupId>
+      <artifactId>google-http-client-apache-v5</artifactId>
       <exclusions>
         <exclusion>
           <groupId>org.apache.httpcomponents</groupId>

@@ -75,9 +75,9 @@ public final class Logging extends Handler {
   /** Changes the lowest level that is shown, at any time. */
   public static void show(Level level) {
     Logger.getLogger("").setLevel(level);
-    // What the libraries say at lower levels is about connections that come and go. Those of AWS and Google would log tokens.
+    // What the libraries say at lower levels is about connections that come and go. Those of AWS, Google and Apache would log tokens.
     Level libraries = level.intValue() > Level.WARNING.intValue() ? level : Level.WARNING;
-    for (String name : List.of("io.netty", "io.grpc", "io.quarkus", "io.smallrye", "org.jboss", "java", "javax", "jdk", "sun", "com.sun", "software.amazon", "com.google")) {
+    for (String name : List.of("io.netty", "io.grpc", "io.quarkus", "io.smallrye", "org.jboss", "java", "javax", "jdk", "sun", "com.sun", "software.amazon", "com.google", "org.apache.hc")) {
       Logger.getLogger(name).setLevel(libraries);
     }
     // It warns of each connection on a Unix socket, which has no option SO_KEEPALIVE.

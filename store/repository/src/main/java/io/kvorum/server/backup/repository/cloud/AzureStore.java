@@ -192,7 +192,7 @@ final class AzureStore implements Bucket {
       limit.addPage();
       RestResponse response = require(send("list", name, request));
       AzureListPage page =
-          response.parse(() -> AzureListPage.parse(response.http().body(), prefix));
+          response.parse(() -> AzureListPage.parse(response.body(), prefix));
       for (ObjectVersion blob : page.blobs()) {
         found.add(limit.add(blob));
       }

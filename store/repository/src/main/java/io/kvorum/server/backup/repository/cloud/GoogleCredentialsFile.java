@@ -2,42 +2,33 @@ package io.kvorum.server.backup.repository.cloud;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.api.client.http.javanet.NetHttpTransport;
+import com.google.api.client.http.apache.v5.Apache5HttpTransport;
 import com.google.auth.oauth2.GoogleCredentials;
 import com.google.common.base.Throwables;
 import io.kvorum.client.TextFile;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.FileErrorText;
 import io.kvorum.server.backup.repository.RateLimit;
-import io.kvorum.server.base.ReachableFirstResolver;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Path;
-import java.util.Map;
+import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
+import org.apache.hc.core5.io.CloseMode;
 
 /** Signs requests with the tokens that Google's library gets for a credentials file. */
 final class GoogleCredentialsFile implements RestClient.Signer {
-  private final NetHttpTransport.Builder transport = new NetHttpTransport.Builder();
+  private final CloseableHttpClient http;
   private final Path file;
   private final RateLimit.Sleeper sleeper;
   private GoogleCredentials credentials;
-  private int port;
 
   GoogleCredentialsFile(String file, S3Options options, RateLimit.Sleeper sleeper)
       throws BackupException {
     this.sleeper = sleeper;
     this.file = Path.of(file);
     // Plain HTTP leads to a metadata server, where a proxy would get the token of its own machine.
-    transport.setConnectionFactory(url -> {
-      Proxies proxies =
-          new Proxies(url.getProtocol().equals("http") ? Map.of() : options.environment());
-      URI target = URI.create(url.toString());
-      port = proxies.nextPort(target);
-      return proxies.open(target);
-    });
-    transport.setSslSocketFactory(
-        StorageTrust.context(StorageTrust.forTokenServices(options)).getSocketFactory());
+    Proxies proxies = Proxies.forHttps(options.environment());
+    this.http = StorageHttp.create(StorageTrust.forTokenServices(options), proxies);
   }
 
   @Override
@@ -50,12 +41,10 @@ final class GoogleCredentialsFile implements RestClient.Signer {
       if (credentials == null) {
         var json = new ByteArrayInputStream(TextFile.read(file).getBytes(UTF_8));
         credentials =
-            GoogleCredentials.fromStream(json, transport::build)
+            GoogleCredentials.fromStream(json, () -> new Apache5HttpTransport(http))
                 .createScoped("https://www.googleapis.com/auth/cloud-platform");
       }
-      ReachableFirstResolver.forPort(() -> port)
-          .call(() -> credentials.getRequestMetadata())
-          .forEach((name, all) -> request.header(name, all.getFirst()));
+      credentials.getRequestMetadata().forEach((name, all) -> request.header(name, all.getFirst()));
     } catch (IOException | RuntimeException failed) {
       if (TokenRetries.pauseAfter(attempt, failed, sleeper)) {
         sign(request, attempt + 1);
@@ -78,5 +67,10 @@ final class GoogleCredentialsFile implements RestClient.Signer {
   public synchronized boolean discard(RestRequest refused) {
     credentials = null;
     return true;
+  }
+
+  @Override
+  public void close() {
+    http.close(CloseMode.IMMEDIATE);
   }
 }

@@ -5,12 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigInteger;
-import java.net.Authenticator;
-import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.MalformedURLException;
-import java.net.PasswordAuthentication;
 import java.net.Proxy;
 import java.net.ProxySelector;
 import java.net.SocketAddress;
@@ -18,7 +15,6 @@ import java.net.URI;
 import java.net.URISyntaxException;
 import java.net.URL;
 import java.net.URLDecoder;
-import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -26,33 +22,27 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.apache.hc.client5.http.auth.UsernamePasswordCredentials;
 
 /** Chooses a proxy by {@code HTTPS_PROXY}, {@code HTTP_PROXY} and {@code NO_PROXY}. */
 final class Proxies extends ProxySelector {
   private static final Pattern WITH_PORT = Pattern.compile("(\\[.*]|[^:]*):([0-9]+)");
 
   private final Map<String, String> environment;
-
-  /** The JDK reuses a connection only for the same authenticator. */
-  private final Authenticator tunnelLogin =
-      new Authenticator() {
-        @Override
-        protected PasswordAuthentication getPasswordAuthentication() {
-          return configured("https")
-              .filter(_ -> getRequestorType() == RequestorType.PROXY)
-              .flatMap(Proxies::login)
-              .map(login -> login.split(":", 2))
-              .map(parts -> new PasswordAuthentication(parts[0], parts[1].toCharArray()))
-              .orElse(null);
-        }
-      };
+  private final boolean onlyHttps;
 
   Proxies(Map<String, String> environment) {
+    this(environment, false);
+  }
+
+  private Proxies(Map<String, String> environment, boolean onlyHttps) {
     this.environment = environment;
-    if (variable("https_proxy").contains("@") || variable("http_proxy").contains("@")) {
-      // The JDK has no other switch for sending a password with CONNECT.
-      System.getProperties().putIfAbsent("jdk.http.auth.tunneling.disabledSchemes", "");
-    }
+    this.onlyHttps = onlyHttps;
+  }
+
+  /** Returns proxies that plain HTTP bypasses. */
+  static Proxies forHttps(Map<String, String> environment) {
+    return new Proxies(environment, true);
   }
 
   boolean isEmpty() {
@@ -74,11 +64,14 @@ final class Proxies extends ProxySelector {
     // There is no other proxy to try, and the request reports the failure.
   }
 
-  /** Returns the header {@code Proxy-Authorization}, if the target's proxy has a user. */
-  Optional<String> authorization(URI target) {
+  /** Returns the user and password of the target's proxy, if it has them. */
+  Optional<UsernamePasswordCredentials> login(URI target) {
     return proxyFor(target)
-        .flatMap(Proxies::login)
-        .map(login -> "Basic " + Base64.getEncoder().encodeToString(login.getBytes(UTF_8)));
+        .map(URL::getUserInfo)
+        .map(raw -> URLDecoder.decode(raw.replace("+", "%2B"), UTF_8).split(":", 2))
+        .map(parts ->
+            new UsernamePasswordCredentials(
+                parts[0], (parts.length > 1 ? parts[1] : "").toCharArray()));
   }
 
   /**
@@ -99,27 +92,6 @@ final class Proxies extends ProxySelector {
     }
   }
 
-  HttpURLConnection open(URI target) {
-    try {
-      HttpURLConnection connection =
-          (HttpURLConnection) target.toURL().openConnection(select(target).getFirst());
-      if (target.getScheme().equals("https")) {
-        connection.setAuthenticator(tunnelLogin);
-      } else {
-        authorization(target)
-            .ifPresent(value -> connection.setRequestProperty("Proxy-Authorization", value));
-      }
-      return connection;
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  /** Returns the port of the target's proxy, or else its own. */
-  int nextPort(URI target) {
-    return port(proxyFor(target).orElse(url(target)));
-  }
-
   /** Unlike a URI, a URL knows a host with an underscore. */
   private static URL url(URI target) {
     try {
@@ -130,6 +102,9 @@ final class Proxies extends ProxySelector {
   }
 
   private Optional<URL> proxyFor(URI target) {
+    if (onlyHttps && !target.getScheme().equals("https")) {
+      return Optional.empty();
+    }
     URL url = url(target);
     boolean direct =
         Stream.of(variable("no_proxy").toLowerCase(Locale.ROOT).split("[,|\\s]+"))
@@ -164,12 +139,6 @@ final class Proxies extends ProxySelector {
     return lower.isEmpty()
         ? environment.getOrDefault(name.toUpperCase(Locale.ROOT), "").strip()
         : lower;
-  }
-
-  private static Optional<String> login(URL proxy) {
-    return Optional.ofNullable(proxy.getUserInfo())
-        .map(raw ->
-            URLDecoder.decode(raw.replace("+", "%2B"), UTF_8) + (raw.contains(":") ? "" : ":"));
   }
 
   private static int port(URL url) {

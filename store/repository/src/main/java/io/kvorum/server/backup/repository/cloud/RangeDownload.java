@@ -36,7 +36,7 @@ final class RangeDownload extends InputStream {
   private void fetch() throws IOException {
     RestResponse response =
         ranges.get("bytes=" + fetched + "-" + (fetched + RANGE_BYTES - 1)).requireObject();
-    byte[] bytes = response.status() == NOT_SATISFIABLE ? new byte[0] : response.http().body();
+    byte[] bytes = response.status() == NOT_SATISFIABLE ? new byte[0] : response.body();
     if (fetched > 0 && !version.equals(version(response))) {
       throw response.failure("but the object was replaced during the download; try again");
     }

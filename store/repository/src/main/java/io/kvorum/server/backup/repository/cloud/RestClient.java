@@ -1,23 +1,27 @@
 package io.kvorum.server.backup.repository.cloud;
 
+import io.kvorum.client.LimitedInput;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import io.kvorum.server.backup.repository.RateLimit;
-import io.kvorum.server.base.ReachableFirstResolver;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.InterruptedIOException;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import javax.net.ssl.TrustManager;
+import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
+import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
+import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.HttpEntity;
+import org.apache.hc.core5.http.io.entity.ByteArrayEntity;
+import org.apache.hc.core5.io.CloseMode;
 
 /** Sends idempotent requests to Azure and Google, and repeats them after temporary failures. */
 final class RestClient implements AutoCloseable {
@@ -25,7 +29,6 @@ final class RestClient implements AutoCloseable {
 
   private static final int UNAUTHORIZED = 401;
   private static final int RESPONSE_BYTES_MAX = 32 << 20;
-  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofMinutes(4);
   private static final Duration CALL_TIMEOUT = Duration.ofMinutes(10);
 
@@ -48,13 +51,9 @@ final class RestClient implements AutoCloseable {
     default void close() {}
   }
 
-  private final HttpClient http;
-  private final Proxies proxies;
+  private final CloseableHttpClient http;
   private final Signer signer;
   private final RateLimit.Sleeper sleeper;
-
-  /** All requests of a client go to the same server or proxy. */
-  private volatile int port;
 
   /** Creates a client for plain HTTP, without credentials or trusted CAs. */
   RestClient(Proxies proxies, RateLimit.Sleeper sleeper) {
@@ -62,15 +61,7 @@ final class RestClient implements AutoCloseable {
   }
 
   RestClient(Proxies proxies, TrustManager[] trust, Signer signer, RateLimit.Sleeper sleeper) {
-    this.http =
-        HttpClient.newBuilder()
-            .version(HttpClient.Version.HTTP_1_1)
-            .connectTimeout(CONNECT_TIMEOUT)
-            .proxy(proxies)
-            .executor(ReachableFirstResolver.executor(() -> port))
-            .sslContext(StorageTrust.context(trust))
-            .build();
-    this.proxies = proxies;
+    this.http = StorageHttp.create(trust, proxies);
     this.signer = signer;
     this.sleeper = sleeper;
   }
@@ -86,7 +77,7 @@ final class RestClient implements AutoCloseable {
     try {
       for (int attempt = 1; ; attempt++) {
         try {
-          RestResponse response = new RestResponse(action, attempt(request));
+          RestResponse response = attempt(action, request);
           if (response.status() == UNAUTHORIZED && !renewed && signer.discard(request)) {
             renewed = true;
           } else if (!TEMPORARY.contains(response.status()) || isLast(attempt, lastStart)) {
@@ -116,26 +107,32 @@ final class RestClient implements AutoCloseable {
     return attempt >= ATTEMPTS_MAX || System.nanoTime() - lastStartNanos > 0;
   }
 
-  private HttpResponse<byte[]> attempt(RestRequest request)
+  private RestResponse attempt(String action, RestRequest request)
       throws IOException, ExecutionException, TimeoutException, InterruptedException {
     signer.sign(request);
-    port = proxies.nextPort(request.uri());
-    HttpRequest.Builder builder =
-        HttpRequest.newBuilder(request.uri())
-            .method(request.method, HttpRequest.BodyPublishers.ofByteArray(request.body));
-    request.headers.forEach(builder::header);
-    proxies
-        .authorization(request.uri())
-        .ifPresent(value -> builder.header("Proxy-Authorization", value));
-    Future<HttpResponse<byte[]>> response =
-        http.sendAsync(
-            builder.build(), BodyHandlers.limiting(BodyHandlers.ofByteArray(), RESPONSE_BYTES_MAX));
+    HttpUriRequestBase call = new HttpUriRequestBase(request.method, request.uri());
+    request.headers.forEach(call::setHeader);
+    if (!Set.of("GET", "HEAD", "DELETE").contains(request.method)) {
+      call.setEntity(new ByteArrayEntity(request.body, null));
+    }
+    // The client's own timeouts cover neither an upload that stalls nor a response that trickles.
+    FutureTask<RestResponse> response =
+        new FutureTask<>(() -> execute(action, call));
+    Thread.ofPlatform().daemon().name("http-request").start(response);
     try {
-      // The request's own timeout would not cover the body of the response.
       return response.get(ATTEMPT_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     } finally {
-      response.cancel(true);
+      call.cancel();
     }
+  }
+
+  private RestResponse execute(String action, HttpUriRequestBase call) throws IOException {
+    // Closing the response would read an endless body to its end. The caller cancels it instead.
+    ClassicHttpResponse response = http.executeOpen(null, call, null);
+    HttpEntity entity = response.getEntity();
+    InputStream body = entity == null ? InputStream.nullInputStream() : entity.getContent();
+    byte[] bytes = new LimitedInput(body, "the response", RESPONSE_BYTES_MAX).readAllBytes();
+    return new RestResponse(action, response, ByteBuffer.wrap(bytes));
   }
 
   private static String why(Exception failed) {
@@ -149,7 +146,7 @@ final class RestClient implements AutoCloseable {
 
   @Override
   public void close() {
-    http.shutdownNow();
+    http.close(CloseMode.IMMEDIATE);
     signer.close();
   }
 }

@@ -6,24 +6,29 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
-import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
 import java.util.Locale;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.hc.core5.http.HttpResponse;
 
 /**
  * A complete response. Its failures omit the server's message, which may repeat secrets.
  *
  * @param action what the request was for, as the beginning of a message
  */
-record RestResponse(String action, HttpResponse<byte[]> http) {
+record RestResponse(String action, HttpResponse head, ByteBuffer content) {
   /** A page has at most 1,000 objects, whose names have at most 1 KiB. */
   private static final int JSON_BYTES_MAX = 2 << 20;
 
   int status() {
-    return http.statusCode();
+    return head.getCode();
+  }
+
+  byte[] body() {
+    return content.array();
   }
 
   boolean isSuccess() {
@@ -45,11 +50,11 @@ record RestResponse(String action, HttpResponse<byte[]> http) {
 
   /** Returns a header, or the empty string. */
   String header(String name) {
-    return http.headers().firstValue(name).orElse("");
+    return head.containsHeader(name) ? head.getFirstHeader(name).getValue() : "";
   }
 
   String text() {
-    return new String(http.body(), UTF_8);
+    return new String(body(), UTF_8);
   }
 
   /** Returns the first group of the pattern in the body, or the empty string. */
@@ -59,7 +64,7 @@ record RestResponse(String action, HttpResponse<byte[]> http) {
   }
 
   <T> T json(Function<JsonObject, T> reader) throws BackupException {
-    if (http.body().length > JSON_BYTES_MAX) {
+    if (body().length > JSON_BYTES_MAX) {
       throw failure(
           "with a response larger than the limit of "
               + (JSON_BYTES_MAX >> 20)

@@ -2,22 +2,16 @@ package io.kvorum.server.backup.repository.cloud;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.net.HttpURLConnection;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
-import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.KeyManager;
-import javax.net.ssl.SSLSocketFactory;
-import javax.net.ssl.TrustManager;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
-import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.http.SystemPropertyTlsKeyManagersProvider;
-import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.retries.StandardRetryStrategy;
@@ -33,8 +27,6 @@ import software.amazon.awssdk.services.s3.S3Configuration;
 final class S3Clients {
   static final int ATTEMPTS_MAX = 6;
 
-  static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
-  static final Duration READ_TIMEOUT = Duration.ofSeconds(60);
 
   /** For one attempt: a part of 8 MiB at 35 KiB a second. A connection that takes no more bytes is noticed by this alone. */
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofMinutes(4);
@@ -71,7 +63,7 @@ final class S3Clients {
             .build();
     S3ClientBuilder builder =
         S3Client.builder()
-            .httpClient(http(StorageTrust.forStorage(options), options.environment()))
+            .httpClient(StorageHttp.forAws(StorageTrust.forStorage(options), new Proxies(options.environment())))
             .credentialsProvider(S3Credentials.of(options, gcs))
             .region(Region.of(region))
             .forcePathStyle(options.pathStyle() || gcs || options.endpoint().filter(S3Endpoint::isRejectedByJava).isPresent())
@@ -95,30 +87,6 @@ final class S3Clients {
   /** Returns the keys that javax.net.ssl.keyStore names, or null. The JDK has no public method for that. */
   static KeyManager[] systemKeyManagers() {
     return SystemPropertyTlsKeyManagersProvider.create().keyManagers();
-  }
-
-  /** Returns an HTTP client that trusts the given CAs. */
-  static SdkHttpClient http(TrustManager[] trust, Map<String, String> environment) {
-    Proxies proxies = new Proxies(environment);
-    return new S3HttpClient(http(trust, proxies), proxies);
-  }
-
-  private static SdkHttpClient http(TrustManager[] trust, Proxies proxies) {
-    if (proxies.isEmpty()) {
-      // This client follows the JVM's proxy properties.
-      UrlConnectionHttpClient.Builder http = UrlConnectionHttpClient.builder().connectionTimeout(CONNECT_TIMEOUT).socketTimeout(READ_TIMEOUT);
-      return http.tlsTrustManagersProvider(() -> trust).build();
-    }
-    SSLSocketFactory sockets = StorageTrust.context(trust).getSocketFactory();
-    return UrlConnectionHttpClient.create(uri -> {
-      HttpURLConnection connection = proxies.open(uri);
-      connection.setConnectTimeout((int) CONNECT_TIMEOUT.toMillis());
-      connection.setReadTimeout((int) READ_TIMEOUT.toMillis());
-      if (connection instanceof HttpsURLConnection tls) {
-        tls.setSSLSocketFactory(sockets);
-      }
-      return connection;
-    });
   }
 
   /** Nobody's ~/.aws/config decides where backups go. */

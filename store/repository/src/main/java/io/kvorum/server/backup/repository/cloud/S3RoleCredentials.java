@@ -111,7 +111,8 @@ record S3RoleCredentials(String source, AwsCredentialsProvider provider)
             .map(url -> Redaction.plainUri("AWS_ENDPOINT_URL_STS", url));
     StsClientBuilder client =
         StsClient.builder()
-            .httpClient(S3Clients.http(StorageTrust.forTokenServices(options), environment))
+            .httpClient(
+                StorageHttp.forAws(StorageTrust.forTokenServices(options), new Proxies(environment)))
             // The web identity token authenticates the request.
             .credentialsProvider(AnonymousCredentialsProvider.create())
             .region(Region.of(region))

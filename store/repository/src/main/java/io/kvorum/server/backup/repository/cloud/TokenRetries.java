@@ -8,6 +8,8 @@ import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import javax.net.ssl.SSLException;
+import org.apache.hc.core5.http.ConnectionClosedException;
+import org.apache.hc.core5.http.NoHttpResponseException;
 
 /** Decides whether to repeat a token request that a library of Google or AWS has given up. */
 final class TokenRetries {
@@ -35,6 +37,7 @@ final class TokenRetries {
       case HttpResponseException google -> RestClient.TEMPORARY.contains(google.getStatusCode());
       case SSLException tls -> tls.getCause() instanceof EOFException;
       case SocketException _, SocketTimeoutException _, UnknownHostException _ -> true;
+      case NoHttpResponseException _, ConnectionClosedException _ -> true;
       default -> S3Failures.isTemporary(cause);
     };
   }

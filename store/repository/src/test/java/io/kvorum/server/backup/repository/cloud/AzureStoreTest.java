@@ -232,6 +232,6 @@ class AzureStoreTest {
     }
     store.delete("a");
     store.delete("a");
-    assertThatThrownBy(() -> store.delete("a")).hasMessageContaining("" + (32 << 20));
+    assertThatThrownBy(() -> store.delete("a")).hasMessageContaining("limit of 32 MiB");
   }
 }

@@ -111,7 +111,7 @@ class S3StoreTest extends ObjectStoreContract {
     try (ObjectStore store = store()) {
       server.close();
       assertReason(Reason.DESTINATION_UNAVAILABLE, () -> store.list(""));
-      assertThatThrownBy(() -> store.find("log/a")).hasMessageMatching("s3://bucket/a/b/log/a: find: ConnectException: Connection refused( \\(connect failed\\))?"); // JDK 27 adds the suffix.
+      assertThatThrownBy(() -> store.find("log/a")).hasMessageMatching("s3://bucket/a/b/log/a: find: HttpHostConnectException: Connect to http://127.0.0.1:[0-9]+ failed: Connection refused( \\(connect failed\\))?"); // JDK 27 adds the suffix.
     }
   }
 

@@ -3,7 +3,6 @@ package io.kvorum.server.backup.repository.cloud;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.server.backup.repository.ObjectStore;
-import io.kvorum.server.base.ReachableFirstResolver;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
@@ -13,10 +12,8 @@ import java.net.spi.InetAddressResolverProvider;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.ServiceLoader;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -34,7 +31,7 @@ class SeveralAddressesTest {
     @Override
     public InetAddressResolver get(Configuration configuration) {
       system = configuration.builtinResolver();
-      return new ReachableFirstResolver().wrap(this);
+      return this;
     }
 
     @Override
@@ -92,16 +89,5 @@ class SeveralAddressesTest {
       store.delete("a");
     }
     assertThat(server.headers("Host")).containsExactly(host);
-  }
-
-  @Test
-  void otherLookupsKeepTheOrderOfTheSystem() throws IOException {
-    assertThat(InetAddress.getByName("other" + DOMAIN).getHostAddress()).isEqualTo("127.0.0.3");
-  }
-
-  @Test
-  void theResolverIsRegisteredWithTheJdk() {
-    assertThat(ServiceLoader.load(InetAddressResolverProvider.class))
-        .hasAtLeastOneElementOfType(ReachableFirstResolver.class);
   }
 }
