@@ -42,7 +42,9 @@ class TextFileTest {
 
   @Test
   void a_password_is_all_but_the_white_space_at_its_ends_and_never_nothing() throws IOException {
-    assertThat(new PasswordFile(saved(MARK + " a pässword \r\n\r\n", StandardCharsets.UTF_16LE)).read())
+    assertThat(
+            new PasswordFile(saved(MARK + " a pässword \r\n\r\n", StandardCharsets.UTF_16LE))
+                .read())
         .isEqualTo("a pässword");
     for (String nothing : new String[] {"", "\n", MARK + "\r\n"}) {
       Path file = saved(nothing, StandardCharsets.UTF_8);

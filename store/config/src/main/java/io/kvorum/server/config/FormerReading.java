@@ -92,7 +92,10 @@ final class FormerReading {
       Iterable<Event> events = new Parse(LoadSettings.builder().build()).parseString(yaml);
       String plain = new Present(DumpSettings.builder().build()).emitToString(events.iterator());
       root = new Yaml(new SafeConstructor(new LoaderOptions())).load(plain);
-    } catch (YamlEngineException | YAMLException | IllegalArgumentException | ClassCastException refused) {
+    } catch (YamlEngineException
+        | YAMLException
+        | IllegalArgumentException
+        | ClassCastException refused) {
       return Map.of();
     }
     Map<String, Object> bySpelling = new TreeMap<>();

@@ -39,18 +39,22 @@ final class CollectorExporter implements SpanExporter, MetricSource {
   /** The sender for gRPC leaves retries to its channel. */
   private static final Map<String, ?> GRPC_RETRIES =
       Map.of(
-          "maxAttempts", 5.0,
-          "initialBackoff", "1s",
-          "maxBackoff", "5s",
-          "backoffMultiplier", 2.0,
+          "maxAttempts",
+          5.0,
+          "initialBackoff",
+          "1s",
+          "maxBackoff",
+          "5s",
+          "backoffMultiplier",
+          2.0,
           "retryableStatusCodes",
-              List.of(
-                  "CANCELLED",
-                  "DEADLINE_EXCEEDED",
-                  "ABORTED",
-                  "OUT_OF_RANGE",
-                  "UNAVAILABLE",
-                  "DATA_LOSS"));
+          List.of(
+              "CANCELLED",
+              "DEADLINE_EXCEEDED",
+              "ABORTED",
+              "OUT_OF_RANGE",
+              "UNAVAILABLE",
+              "DATA_LOSS"));
 
   private final Optional<ManagedChannel> channel;
   private final SpanExporter exporter;

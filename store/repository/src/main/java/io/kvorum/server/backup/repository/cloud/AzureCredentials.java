@@ -108,8 +108,7 @@ final class AzureCredentials {
               "scope", "https://storage.azure.com/.default",
               "client_id", options.variable("AZURE_CLIENT_ID"),
               "client_assertion_type", "urn:ietf:params:oauth:client-assertion-type:jwt-bearer",
-              "client_assertion",
-                  TextFile.read(file).strip());
+              "client_assertion", TextFile.read(file).strip());
       return new RestRequest("POST", url)
           .body("application/x-www-form-urlencoded", RestRequest.form(form).getBytes(UTF_8));
     } catch (LimitedInput.TooLargeException e) {

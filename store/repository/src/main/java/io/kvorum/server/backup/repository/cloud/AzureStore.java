@@ -191,8 +191,7 @@ final class AzureStore implements Bucket {
     while (true) {
       limit.addPage();
       RestResponse response = require(send("list", name, request));
-      AzureListPage page =
-          response.parse(() -> AzureListPage.parse(response.body(), prefix));
+      AzureListPage page = response.parse(() -> AzureListPage.parse(response.body(), prefix));
       for (ObjectVersion blob : page.blobs()) {
         found.add(limit.add(blob));
       }

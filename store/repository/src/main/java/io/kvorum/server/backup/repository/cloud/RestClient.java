@@ -116,8 +116,7 @@ final class RestClient implements AutoCloseable {
       call.setEntity(new ByteArrayEntity(request.body, null));
     }
     // The client's own timeouts cover neither an upload that stalls nor a response that trickles.
-    FutureTask<RestResponse> response =
-        new FutureTask<>(() -> execute(action, call));
+    FutureTask<RestResponse> response = new FutureTask<>(() -> execute(action, call));
     Thread.ofPlatform().daemon().name("http-request").start(response);
     try {
       return response.get(ATTEMPT_TIMEOUT.toSeconds(), TimeUnit.SECONDS);

@@ -2,16 +2,21 @@ package io.kvorum.server.backup.repository.cloud;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.net.ProxySelector;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
+import javax.net.ssl.TrustManager;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.http.SystemPropertyTlsKeyManagersProvider;
+import software.amazon.awssdk.http.apache5.Apache5HttpClient;
+import software.amazon.awssdk.http.apache5.ProxyConfiguration;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.retries.StandardRetryStrategy;
@@ -26,6 +31,7 @@ import software.amazon.awssdk.services.s3.S3Configuration;
  */
 final class S3Clients {
   static final int ATTEMPTS_MAX = 6;
+  private static final Duration READ_TIMEOUT = Duration.ofSeconds(60);
 
 
   /** For one attempt: a part of 8 MiB at 35 KiB a second. A connection that takes no more bytes is noticed by this alone. */
@@ -63,7 +69,7 @@ final class S3Clients {
             .build();
     S3ClientBuilder builder =
         S3Client.builder()
-            .httpClient(StorageHttp.forAws(StorageTrust.forStorage(options), new Proxies(options.environment())))
+            .httpClient(http(StorageTrust.forStorage(options), new Proxies(options.environment())))
             .credentialsProvider(S3Credentials.of(options, gcs))
             .region(Region.of(region))
             .forcePathStyle(options.pathStyle() || gcs || options.endpoint().filter(S3Endpoint::isRejectedByJava).isPresent())
@@ -87,6 +93,22 @@ final class S3Clients {
   /** Returns the keys that javax.net.ssl.keyStore names, or null. The JDK has no public method for that. */
   static KeyManager[] systemKeyManagers() {
     return SystemPropertyTlsKeyManagersProvider.create().keyManagers();
+  }
+
+  /** Returns an HTTP client that trusts the given CAs. Without proxy variables, it follows the JVM's properties. */
+  static SdkHttpClient http(TrustManager[] trust, Proxies proxies) {
+    ProxyConfiguration none =
+        ProxyConfiguration.builder()
+            .useSystemPropertyValues(false)
+            .useEnvironmentVariableValues(false)
+            .build();
+    return Apache5HttpClient.builder()
+        .connectionTimeout(StorageHttp.CONNECT_TIMEOUT)
+        .socketTimeout(READ_TIMEOUT)
+        .tlsSocketStrategy(StorageHttp.tls(trust))
+        .proxyConfiguration(none)
+        .httpRoutePlanner(StorageHttp.routes(proxies.isEmpty() ? ProxySelector.getDefault() : proxies, proxies))
+        .build();
   }
 
   /** Nobody's ~/.aws/config decides where backups go. */

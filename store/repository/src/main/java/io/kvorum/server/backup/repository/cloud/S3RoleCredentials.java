@@ -112,7 +112,7 @@ record S3RoleCredentials(String source, AwsCredentialsProvider provider)
     StsClientBuilder client =
         StsClient.builder()
             .httpClient(
-                StorageHttp.forAws(StorageTrust.forTokenServices(options), new Proxies(environment)))
+                S3Clients.http(StorageTrust.forTokenServices(options), new Proxies(environment)))
             // The web identity token authenticates the request.
             .credentialsProvider(AnonymousCredentialsProvider.create())
             .region(Region.of(region))

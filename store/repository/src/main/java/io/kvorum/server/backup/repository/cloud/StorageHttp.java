@@ -19,36 +19,16 @@ import org.apache.hc.client5.http.ssl.HostnameVerificationPolicy;
 import org.apache.hc.client5.http.ssl.TlsSocketStrategy;
 import org.apache.hc.core5.util.TimeValue;
 import org.apache.hc.core5.util.Timeout;
-import software.amazon.awssdk.http.SdkHttpClient;
-import software.amazon.awssdk.http.apache5.Apache5HttpClient;
-import software.amazon.awssdk.http.apache5.ProxyConfiguration;
 
 /**
  * Configures Apache HttpClient for object storage and token services. Unlike the JDK's clients, it
  * tries every address of a name.
  */
 final class StorageHttp {
-  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
-  private static final Duration S3_READ_TIMEOUT = Duration.ofSeconds(60);
+  static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
   private static final int CONNECTIONS_MAX = 50;
 
   private StorageHttp() {}
-
-  /** Returns a client for the AWS SDK. Without proxy variables, it follows the JVM's properties. */
-  static SdkHttpClient forAws(TrustManager[] trust, Proxies proxies) {
-    ProxyConfiguration none =
-        ProxyConfiguration.builder()
-            .useSystemPropertyValues(false)
-            .useEnvironmentVariableValues(false)
-            .build();
-    return Apache5HttpClient.builder()
-        .connectionTimeout(CONNECT_TIMEOUT)
-        .socketTimeout(S3_READ_TIMEOUT)
-        .tlsSocketStrategy(tls(trust))
-        .proxyConfiguration(none)
-        .httpRoutePlanner(routes(proxies.isEmpty() ? ProxySelector.getDefault() : proxies, proxies))
-        .build();
-  }
 
   /** Returns a client that neither repeats requests nor follows redirects. */
   static CloseableHttpClient create(TrustManager[] trust, Proxies proxies) {
@@ -73,13 +53,13 @@ final class StorageHttp {
   }
 
   /** The trust managers verify the host name, by the same rules as for members. */
-  private static TlsSocketStrategy tls(TrustManager[] trust) {
+  static TlsSocketStrategy tls(TrustManager[] trust) {
     return new DefaultClientTlsStrategy(
         StorageTrust.context(trust), HostnameVerificationPolicy.BUILTIN, null);
   }
 
   /** Both SDKs configure each request themselves, and only the planner sees it afterwards. */
-  private static HttpRoutePlanner routes(ProxySelector selector, Proxies proxies) {
+  static HttpRoutePlanner routes(ProxySelector selector, Proxies proxies) {
     HttpRoutePlanner planner = new SystemDefaultRoutePlanner(selector);
     return (target, context) -> {
       HttpRoute route = planner.determineRoute(target, context);
