@@ -1,5 +1,6 @@
 package io.kvorum.client;
 
+import io.kvorum.client.text.TextDecoder;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -39,7 +40,7 @@ public final class PasswordFile implements Credentials.Password {
 
   private synchronized String text() throws IOException {
     if (lastText == null || Files.isRegularFile(file) || !Files.exists(file)) {
-      String text = TextFile.decode(LimitedInput.read(file, LimitedInput.TEXT_BYTES_MAX));
+      String text = TextDecoder.decode(LimitedInput.read(file, LimitedInput.TEXT_BYTES_MAX));
       // A file is empty while it is rewritten, and no login can succeed without a password.
       lastText = text.isEmpty() && lastText != null ? lastText : text;
     }

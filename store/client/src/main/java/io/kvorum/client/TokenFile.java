@@ -1,5 +1,6 @@
 package io.kvorum.client;
 
+import io.kvorum.client.text.TextDecoder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
@@ -18,7 +19,7 @@ public final class TokenFile {
 
   /** Returns the decoded content of such a file. */
   public static String text(Path file) throws IOException {
-    return TextFile.decode(LimitedInput.read(file, LimitedInput.TEXT_BYTES_MAX));
+    return TextDecoder.decode(LimitedInput.read(file, LimitedInput.TEXT_BYTES_MAX));
   }
 
   /** Returns all tokens in the content of such a file. */

@@ -3,6 +3,7 @@ package io.kvorum.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.client.text.TextDecoder;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
@@ -56,8 +57,8 @@ class TextFileTest {
 
   @Test
   void decoding_tolerates_a_comment_in_another_encoding() {
-    assertThat(TextFile.decode("# für\nkey".getBytes(StandardCharsets.ISO_8859_1)))
+    assertThat(TextDecoder.decode("# für\nkey".getBytes(StandardCharsets.ISO_8859_1)))
         .isEqualTo("# f\uFFFDr\nkey");
-    assertThat(TextFile.decode(new byte[0])).isEmpty();
+    assertThat(TextDecoder.decode(new byte[0])).isEmpty();
   }
 }

@@ -1,6 +1,6 @@
 package io.kvorum.client.x509;
 
-import io.kvorum.client.TextFile;
+import io.kvorum.client.text.TextDecoder;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.security.GeneralSecurityException;
@@ -65,7 +65,7 @@ public final class PemFile {
   public PemFile(String name, byte[] content) {
     this.name = name;
     this.content = content;
-    String text = TextFile.decode(content);
+    String text = TextDecoder.decode(content);
     Matcher found = BLOCK.matcher(text);
     int end = 0;
     while (found.find()) {

@@ -1,7 +1,7 @@
 package io.kvorum.server.backup.repository;
 
 import io.kvorum.client.LimitedInput;
-import io.kvorum.client.TextFile;
+import io.kvorum.client.text.TextDecoder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -53,7 +53,7 @@ public final class EncryptionKey {
     } catch (IOException e) {
       throw new BackupException(BackupException.Reason.WRONG_KEY, "the encryption key " + file + " cannot be read: " + FileErrorText.reason(e));
     }
-    byte[] key = content.length == BYTES ? content : decode(TextFile.decode(content).strip());
+    byte[] key = content.length == BYTES ? content : decode(TextDecoder.decode(content).strip());
     if (key.length != BYTES) {
       throw new BackupException(
           BackupException.Reason.WRONG_KEY, "the encryption key " + file + " must contain 32 bytes, 64 hexadecimal digits, or 32 bytes in base64");

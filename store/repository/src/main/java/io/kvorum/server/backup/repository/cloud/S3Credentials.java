@@ -1,7 +1,7 @@
 package io.kvorum.server.backup.repository.cloud;
 
 import io.kvorum.client.LimitedInput;
-import io.kvorum.client.TextFile;
+import io.kvorum.client.text.TextDecoder;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
 import java.nio.file.Path;
@@ -88,7 +88,7 @@ final class S3Credentials {
     Map<String, String> properties;
     try {
       properties =
-          ProfileFile.builder().content(TextFile.decode(LimitedInput.read(file, LimitedInput.TEXT_BYTES_MAX))).type(ProfileFile.Type.CREDENTIALS).build().profile(SECTION).orElseThrow().properties();
+          ProfileFile.builder().content(TextDecoder.decode(LimitedInput.read(file, LimitedInput.TEXT_BYTES_MAX))).type(ProfileFile.Type.CREDENTIALS).build().profile(SECTION).orElseThrow().properties();
       return credentials(
           properties.get("aws_access_key_id"), properties.get("aws_secret_access_key"), properties.getOrDefault("aws_session_token", ""));
     } catch (LimitedInput.TooLargeException e) {

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.client.LimitedInput;
 import io.kvorum.client.SystemAuthorities;
-import io.kvorum.client.TextFile;
+import io.kvorum.client.text.TextDecoder;
 import io.kvorum.client.x509.PemFile;
 import io.kvorum.client.x509.ServerTrust;
 import io.kvorum.server.backup.repository.BackupException;
@@ -73,7 +73,7 @@ final class StorageTrust {
       return new PemFile(file.toString(), content).certificates();
     } catch (IOException notPem) {
       // Unlike other CA files, this one may also be DER or PKCS #7.
-      String text = TextFile.decode(content);
+      String text = TextDecoder.decode(content);
       byte[] encoded = text.contains("-----BEGIN ") ? text.getBytes(UTF_8) : content;
       return CertificateFactory.getInstance("X.509")
           .generateCertificates(new ByteArrayInputStream(encoded));
