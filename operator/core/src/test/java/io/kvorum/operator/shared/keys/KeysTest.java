@@ -118,8 +118,7 @@ class KeysTest {
     try (Stream<Path> files = Files.walk(Path.of(".."))) {
       for (Path file :
           files.filter(one -> one.toString().matches(".*/src/main/.*[.]java")).toList()) {
-        if (KEY_IN_SOURCE.matcher(Files.readString(file)).find()
-            && !file.toString().contains("/deprecated-api/")) {
+        if (KEY_IN_SOURCE.matcher(Files.readString(file)).find()) {
           found.add(file.getFileName().toString());
         }
       }
