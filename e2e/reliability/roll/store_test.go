@@ -42,7 +42,14 @@ func newStore(t *testing.T, program string) *store {
 }
 
 func storeOf(t *testing.T, c *local.Cluster) *store {
-	t.Cleanup(c.KillAll)
+	t.Cleanup(func() {
+		c.KillAll()
+		for _, m := range c.Members {
+			if t.Failed() {
+				t.Logf("the log of %s ends with:\n%s", m.Name, m.Tail())
+			}
+		}
+	})
 	return &store{t: t, cluster: c, member: c.Members[0]}
 }
 
