@@ -14,9 +14,6 @@ const (
 	LastVersion = "0.8.0"
 )
 
-// EarlierRelease is the release before the last one. Its kubectl plugin must still work.
-const EarlierRelease = "af34a090"
-
 // Versions returns the version in the root pom.xml and the next minor version, which are the tags
 // of kubernetes/k8s/images.sh. It initializes variables, so it panics outside a checkout.
 func Versions() (built, next string) {

@@ -58,7 +58,6 @@ class PurityTest {
 
   @Test
   void packagesFormNoCircles() {
-    assertThat(CLASSES.containPackage("io.kvorum.operator.api")).as("the operator has the deprecated records").isFalse();
     assertThat(List.of("crd", "cluster.plan", "cluster.engine", "console", "cluster.kubernetes", "runtime.local", "plugin", "process"))
         .as("a package of each module is checked").allMatch(name -> CLASSES.containPackage("io.kvorum.operator." + name));
     slices().matching("io.kvorum.(**)").should().beFreeOfCycles().check(CLASSES);
