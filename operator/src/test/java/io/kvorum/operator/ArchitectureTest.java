@@ -75,7 +75,7 @@ class ArchitectureTest {
   void everyClassBelongsToAFeatureAProgramAModelOrWhatIsShared() throws IOException {
     assertThat(sources().stream().map(Source::tree).distinct())
         .containsExactlyInAnyOrderElementsOf(
-            Stream.of(EXPORTED.keySet(), PROGRAMS, List.of("shared", "crd", "api"))
+            Stream.of(EXPORTED.keySet(), PROGRAMS, List.of("shared", "crd"))
                 .flatMap(Collection::stream)
                 .toList());
   }

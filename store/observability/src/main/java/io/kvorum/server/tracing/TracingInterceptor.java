@@ -96,11 +96,6 @@ final class TracingInterceptor implements ServerInterceptor {
 
   private static final class HeaderGetter implements TextMapGetter<Metadata> {
     @Override
-    public Iterable<String> keys(Metadata headers) {
-      return HEADERS.keySet();
-    }
-
-    @Override
     public String get(Metadata headers, String name) {
       String value = headers.get(HEADERS.get(name));
       return value == null || value.length() > HEADER_CHARACTERS_MAX ? null : value;
