@@ -7,7 +7,6 @@ import io.kvorum.server.backup.repository.RateLimit;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
@@ -131,7 +130,7 @@ final class RestClient implements AutoCloseable {
     HttpEntity entity = response.getEntity();
     InputStream body = entity == null ? InputStream.nullInputStream() : entity.getContent();
     byte[] bytes = new LimitedInput(body, "the response", RESPONSE_BYTES_MAX).readAllBytes();
-    return new RestResponse(action, response, ByteBuffer.wrap(bytes));
+    return new RestResponse(action, response, bytes);
   }
 
   private static String why(Exception failed) {

@@ -6,7 +6,6 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.kvorum.server.backup.repository.BackupException;
 import io.kvorum.server.backup.repository.BackupException.Reason;
-import java.nio.ByteBuffer;
 import java.util.Locale;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -19,16 +18,13 @@ import org.apache.hc.core5.http.HttpResponse;
  *
  * @param action what the request was for, as the beginning of a message
  */
-record RestResponse(String action, HttpResponse head, ByteBuffer content) {
+@SuppressWarnings("ArrayRecordComponent") // A copy would double a download, and nothing compares.
+record RestResponse(String action, HttpResponse head, byte[] body) {
   /** A page has at most 1,000 objects, whose names have at most 1 KiB. */
   private static final int JSON_BYTES_MAX = 2 << 20;
 
   int status() {
     return head.getCode();
-  }
-
-  byte[] body() {
-    return content.array();
   }
 
   boolean isSuccess() {
