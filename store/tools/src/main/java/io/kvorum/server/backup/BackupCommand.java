@@ -5,8 +5,10 @@ import io.kvorum.files.FailPoint;
 import io.kvorum.server.backup.repository.BackupManifest;
 import io.kvorum.server.backup.repository.ObjectReference;
 import io.kvorum.server.backup.repository.PublishedBackup;
+import io.kvorum.server.backup.repository.Repository;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Command;
@@ -42,16 +44,23 @@ public final class BackupCommand extends ClusterBackupCommand {
   @Override
   protected JsonObject run() throws IOException {
     BackupManifest.Type wanted = type();
-    String name = id == null ? generatedId(now(), wanted.word()) : id;
-    if (!name.matches("[A-Za-z0-9_-][A-Za-z0-9._-]{0,127}")) {
+    if (id != null && !id.matches("[A-Za-z0-9_-][A-Za-z0-9._-]{0,127}")) {
       throw new IllegalArgumentException("--id must be 1 to 128 characters of A-Z a-z 0-9 . _ - and must not start with a dot");
-    }
-    if (id == null) {
-      err.println("backup: taking backup " + name + "; if it is interrupted, run it again with --id " + name);
     }
     String grace = environment.get(FullVolumeCleanup.GRACE);
     FollowUp followUp = grace == null ? (_, _, _) -> {} : new FullVolumeCleanup(RetentionOptions.duration(FullVolumeCleanup.GRACE, grace), err);
-    return take(wanted, Optional.empty(), name, followUp);
+    return take(wanted, Optional.empty(), repository -> id == null ? unusedId(repository, wanted) : id, followUp);
+  }
+
+  /** A backup of the same second, or of a clock that was ahead, would otherwise count as this one. */
+  private String unusedId(Repository repository, BackupManifest.Type wanted) throws IOException {
+    Instant time = now();
+    while (repository.hasBackup(generatedId(time, wanted.word()))) {
+      time = time.plusSeconds(1);
+    }
+    String name = generatedId(time, wanted.word());
+    err.println("backup: taking backup " + name + "; if it is interrupted, run it again with --id " + name);
+    return name;
   }
 
   private BackupManifest.Type type() {

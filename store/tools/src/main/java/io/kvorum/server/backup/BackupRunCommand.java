@@ -132,7 +132,7 @@ public final class BackupRunCommand extends ClusterBackupCommand {
         take(
             BackupManifest.Type.DELTA,
             Optional.of(schedule),
-            name,
+            _ -> name,
             new Steps(verifyAfter, plan, grace));
     if (metricsFailure.isPresent()) {
       throw new IOException(

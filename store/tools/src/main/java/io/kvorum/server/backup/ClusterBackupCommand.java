@@ -34,10 +34,7 @@ abstract class ClusterBackupCommand extends RepositoryCommand {
   private static final DateTimeFormatter ID =
       DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
-  /**
-   * The operator uses the variables, because older releases ignore them but would refuse the
-   * options.
-   */
+  /** The operator of 0.8 sets these variables instead of the options. */
   private static final String SHARED = "KVORUM_ALLOW_SHARED_REPOSITORY";
 
   private static final String COMPRESS = "KVORUM_BACKUP_COMPRESS";
@@ -86,6 +83,12 @@ abstract class ClusterBackupCommand extends RepositoryCommand {
     }
   }
 
+  /** Chooses the id of the backup. An id that the repository has resumes that backup. */
+  @FunctionalInterface
+  interface Naming {
+    String choose(Repository repository) throws IOException;
+  }
+
   ClusterBackupCommand(
       String name,
       PrintStream out,
@@ -119,7 +122,7 @@ abstract class ClusterBackupCommand extends RepositoryCommand {
 
   /** Takes a backup, and returns the command's result. */
   final JsonObject take(
-      BackupManifest.Type wanted, Optional<FullSchedule> schedule, String name, FollowUp followUp)
+      BackupManifest.Type wanted, Optional<FullSchedule> schedule, Naming ids, FollowUp followUp)
       throws IOException {
     ConnectionSettings connection =
         source
@@ -137,6 +140,7 @@ abstract class ClusterBackupCommand extends RepositoryCommand {
     try (Repository repository =
         Repository.openOrCreate(
             objects, destination.key(), compressed, destination.settings(failPoint))) {
+      String name = ids.choose(repository);
       Predicate<HistoryBackups> closesChain = this::isContinuous;
       while (true) {
         BackupRun run = null;

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
@@ -49,6 +50,17 @@ class BackupCoverageTest {
 
   private long put() {
     return BackupWorld.put(member.channel, "k", 10);
+  }
+
+  @Test
+  void aSecondBackupWithinOneSecondHasTheWriteBetweenThem() {
+    world.clock = InstantSource.fixed(Instant.now());
+    world.run(0, "backup", "--endpoints=" + member.url);
+    long written = put();
+
+    JsonObject second = world.run(0, "backup", "--endpoints=" + member.url);
+
+    assertThat(second.get("toRevision").getAsLong()).isEqualTo(written);
   }
 
   /** Returns a revision that lies before the checkpoint that a restart makes. */
