@@ -218,7 +218,7 @@ class InjectionIT extends ApiServerFixture {
     Container agent = pod.getSpec().getInitContainers().getFirst();
     assertThat(agent.getRestartPolicy()).isEqualTo("Always");
     assertThat(agent.getImage()).isEqualTo("kvorum/kvorum:0.8.0");
-    assertThat(agent.getArgs()).contains("--user=agent:" + namespace + ":asks", "--mirror=shop/", "--readiness=http://127.0.0.1:8080/ready");
+    assertThat(agent.getArgs()).contains("--user=agent:" + namespace + ":asks", "--mirror=shop/", "--readiness=http://:8080/ready");
     Container web = pod.getSpec().getContainers().getFirst();
     assertThat(web.getEnv()).extracting(EnvVar::getName).containsExactly("KVORUM_ENDPOINTS", "ETCDCTL_ENDPOINTS");
     assertThat(web.getLifecycle().getPreStop().getHttpGet().getPath()).startsWith("/drain?seconds=7&");
