@@ -47,6 +47,9 @@ import picocli.CommandLine.Option;
 public final class RestoreCommand extends RepositoryCommand {
   private static final String NOTE = "restored";
 
+  /** An init container sets this, because it repeats its command while newer backups appear. */
+  private static final String ONCE = "KVORUM_RESTORE_ONCE";
+
   @Option(names = "--id", paramLabel = "NAME", description = "the backup to restore; the backups that it depends on are read too")
   private String id;
 
@@ -116,8 +119,22 @@ public final class RestoreCommand extends RepositoryCommand {
     if (lines.length < 2 || !lines[0].equals(asked)) {
       return null;
     }
+    JsonObject result = JsonParser.parseString(lines[1]).getAsJsonObject();
+    if (id == null && revision == 0 && time == null && !Boolean.parseBoolean(environment.get(ONCE))) {
+      requireStillLatest(dataDir, result.get("id").getAsString());
+    }
     err.println("restore: " + dataDir + " was already restored with these options; nothing was done");
-    return JsonParser.parseString(lines[1]).getAsJsonObject();
+    return result;
+  }
+
+  private void requireStillLatest(Path dataDir, String restored) throws IOException {
+    try (Repository repository = destination.read(environment)) {
+      String newest = Selection.of(repository, id, latest, cluster, revision, time, err).chain().last().id();
+      if (!newest.equals(restored)) {
+        throw new IOException(dataDir + " was restored from backup " + restored + ", but the latest is now " + newest + "; nothing was changed. To get the latest, move that directory away and repeat"
+            + " the command. To keep it, set " + ONCE + "=true");
+      }
+    }
   }
 
   private JsonObject restore(Path dataDir, Genesis genesis, MachineState due) throws IOException, DataDirectory.RefusedException {

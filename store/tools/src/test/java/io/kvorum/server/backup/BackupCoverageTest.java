@@ -63,6 +63,22 @@ class BackupCoverageTest {
     assertThat(second.get("toRevision").getAsLong()).isEqualTo(written);
   }
 
+  @Test
+  void aRepeatedRestoreOfTheLatestBackupFailsOnceThereIsANewerOne() {
+    String[] restore = {"restore", "--latest", "--data-dir=" + temp.resolve("restored")};
+    world.run(0, "backup", "--endpoints=" + member.url, "--id=monday");
+    world.run(0, restore);
+    world.run(0, restore);
+    put();
+    world.run(0, "backup", "--endpoints=" + member.url, "--id=tuesday", "--type=delta");
+
+    world.run(1, restore);
+    assertThat(world.err()).contains("from backup monday, but the latest is now tuesday");
+
+    world.environment = Map.of("KVORUM_RESTORE_ONCE", "true");
+    assertThat(world.run(0, restore).get("id").getAsString()).isEqualTo("monday");
+  }
+
   /** Returns a revision that lies before the checkpoint that a restart makes. */
   private long checkpoint() throws Exception {
     long revision = put();

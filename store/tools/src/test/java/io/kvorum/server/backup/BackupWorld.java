@@ -85,7 +85,7 @@ public final class BackupWorld {
               case "backup delete" -> new BackupDeleteCommand(stdout, stderr, environment, this::stamp);
               case "backup run" -> new BackupRunCommand(stdout, stderr, environment, this::reached);
               case "backup prune" -> new BackupPruneCommand(stdout, stderr, Map.of(), this::reached);
-              case "restore" -> new RestoreCommand(stdout, stderr, Map.of());
+              case "restore" -> new RestoreCommand(stdout, stderr, environment);
               case "verify" -> new VerifyCommand(stdout, stderr, Map.of());
               default -> throw new IllegalArgumentException(arguments[0]);
             };

@@ -207,6 +207,10 @@ public final class MemberPod {
     List<EnvVar> environment = new ArrayList<>(environment(cluster.getSpec()));
     environment.addAll(restore.storage().environment());
     environment.add(progressUrl());
+    if (restore.id().isEmpty()) {
+      // The container runs again with each restart of its pod, when the source may have newer backups.
+      environment.add(new EnvVar("KVORUM_RESTORE_ONCE", "true", null));
+    }
     List<VolumeMount> mounts = new ArrayList<>(List.of(dataMount(), tmpMount()));
     mounts.addAll(restore.storage().mounts(false));
     if (cluster.getSpec().wantsAuth()) {

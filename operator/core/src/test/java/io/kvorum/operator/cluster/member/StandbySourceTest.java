@@ -131,6 +131,25 @@ class StandbySourceTest {
   }
 
   @Test
+  void aRestoreOfTheLatestBackupIsKeptWhenItsPodRestarts() {
+    KvorumCluster cluster =
+        Examples.cluster("  bootstrap: {etcdSnapshot: {location: 'pvc://old/a/etcd.db'}}\n");
+    var storage =
+        Places.resolve(cluster.getSpec().bootstrap().etcdSnapshot(), Optional.empty())
+            .restore()
+            .orElseThrow()
+            .storage();
+    var latest = new SeedRestore(storage, "", Optional.empty(), Optional.empty(), 1, true);
+
+    Container restore = pod(cluster, Optional.of(latest)).getSpec().getInitContainers().getFirst();
+
+    assertThat(restore.getArgs()).contains("--latest");
+    assertThat(restore.getEnv())
+        .extracting(variable -> variable.getName() + "=" + variable.getValue())
+        .contains("KVORUM_RESTORE_ONCE=true");
+  }
+
+  @Test
   void aSnapshotOnAPvcIsImportedWithTheClustersRootPassword() {
     Container importer =
         importer(
