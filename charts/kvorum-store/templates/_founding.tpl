@@ -23,6 +23,8 @@ kind: Job
 metadata: {{- include "kvorum-store.foundingHook" (list . 1001) | nindent 2 }}
 spec:
   activeDeadlineSeconds: {{ $v.startupTimeoutSeconds | default 3600 | int }}
+  # Helm leaves the Job behind if it times out.
+  ttlSecondsAfterFinished: 3600
   template:
     metadata:
       # A service mesh's proxy would keep the Job from completing.

@@ -374,6 +374,8 @@ metadata:
     helm.sh/hook-weight: "1001"
 spec:
   activeDeadlineSeconds: 3600
+  # Helm leaves the Job behind if it times out.
+  ttlSecondsAfterFinished: 3600
   template:
     metadata:
       # A service mesh's proxy would keep the Job from completing.

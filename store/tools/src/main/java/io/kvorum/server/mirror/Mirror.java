@@ -195,7 +195,8 @@ final class Mirror {
   /** An import keeps each key's revisions, also if its cluster skips ahead. So equal keys prove that nothing has written them since. */
   private void compareSnapshot() throws IOException, InterruptedException, GapException {
     try {
-      compare(true, "it was changed since the import, or imported from a snapshot of another revision. Import it again, and pass the revision that the import prints");
+      compare(true, "a write or an expired lease has changed it since the import, or the snapshot has another revision. Import a new snapshot, and start the mirror with"
+          + " its revision before you start the members");
     } catch (Remote.RefusedException refused) {
       if (refused.is(EtcdError.COMPACTED)) {
         throw new GapException("the source has compacted revision " + reached + ", so the changes since then are lost; import a newer snapshot");

@@ -83,7 +83,8 @@ final class MirroredLeases {
       }
       for (ByteString key : live.getKeysList()) {
         if (span.contains(key) && hadKey(key, id, position)) {
-          throw new GapException("lease " + Long.toHexString(id) + " expired in the destination while no mirror was running, and its key " + PrefixText.of(key) + " was deleted");
+          throw new GapException("lease " + Long.toHexString(id) + " expired in the destination while no mirror was running, and its key " + PrefixText.of(key)
+              + " was deleted. Import a new snapshot, and start the mirror with its revision before you start the members");
         }
       }
     }
