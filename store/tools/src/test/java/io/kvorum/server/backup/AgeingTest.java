@@ -261,7 +261,7 @@ class AgeingTest {
     outage = fails;
     String endpoints =
         cluster.running().stream().map(node -> node.url).collect(Collectors.joining(","));
-    // As in the timer's unit, a hole after an outage does not fail the run.
+    // An outage leaves a hole, whose exit code would fail the run.
     world.environment = Map.of("KVORUM_BACKUP_WARN_ONLY", "true");
     world.run(
         fails ? 1 : 0,
